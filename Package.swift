@@ -65,6 +65,9 @@ let features: [Target] = [
         "HomeLinking", folder: "Homes", dependencies: ["HomeLink", "Exchange", "ReverseProxy"],
         exclude: ["Link", "Logic"]),
     feature(
+        "BackupRestore", folder: "Backups", dependencies: ["Backups", "Exchange", "Archives", system],
+        exclude: ["Logic"]),
+    feature(
         "SystemUpdates", folder: "Updates", dependencies: ["Updates", "Backups", "Exchange", "VRRP"],
         exclude: ["Logic"]),
     feature(
@@ -72,7 +75,7 @@ let features: [Target] = [
         dependencies: ["Deploying", "Backups", "HomeLink", "HTTPCore", "Archives", "SiteRules", system],
         exclude: ["Logic"], pages: ["index.js", "advice-rules.js", "cards.js", "dialogs.js", "style.css"]),
     feature(
-        "Mirrors", dependencies: ["DeploySources"],
+        "Mirrors", dependencies: ["DeploySources", "BackupRestore"],
         pages: ["index.js", "advice-rules.js", "cards.js", "settings.js", "style.css"]),
     feature("Cards", dependencies: ["CYAML", system, subprocess]),
     feature("Maintenance", dependencies: ["Archives", "Registry", system]),
@@ -84,7 +87,7 @@ let layers: [Target] = [
         name: "bramble",
         dependencies: [
             "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "Alerting", "ClusterState", "Wire", system,
-            "Backups", "Deploying", "FeatureList", "FeatureKit", "Registry", arguments,
+            "Deploying", "FeatureList", "FeatureKit", "Registry", arguments,
         ],
         swiftSettings: small,
         // Swift exports every function, so none can be left out. Nobody links to this program.
@@ -95,7 +98,7 @@ let layers: [Target] = [
             "Dashboard", "ControlAPI", "Settings", "WebServer", "ReverseProxy", "HTTPCore", "Certificates", "Exchange",
             "Outside", "HomeLink", "LinuxPlatform", "Homes", "NodeCore", "Publishing", "Membership",
             "VRRP", "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Alerting", "Wire", logging, lifecycle,
-            signals, "Backups", "Deploying", "SiteRules", "FeatureKit",
+            signals, "Deploying", "SiteRules", "FeatureKit",
         ], path: "Sources/Daemon",
         swiftSettings: small),
     .target(
@@ -306,6 +309,12 @@ let tests: [Target] = [
         path: "Tests/Features/BackupsTests",
         exclude: ["Fixtures"], swiftSettings: standard),
     .testTarget(
+        name: "BackupRestoreTests",
+        dependencies: [
+            "BackupRestore", "CTestStartup", "OperatorTools", "ControlAPI", "Settings", "Alerting",
+            "ClusterState", "Wire",
+        ], path: "Tests/Features/BackupRestoreTests", swiftSettings: standard),
+    .testTarget(
         name: "UpdatesTests", dependencies: ["Updates", "ClusterState", "Wire"], path: "Tests/Features/UpdatesTests",
         swiftSettings: standard),
     .testTarget(
@@ -412,7 +421,8 @@ let tests: [Target] = [
     .testTarget(
         name: "SettingsTests",
         dependencies: [
-            "CTestStartup", "TestSupport", "Settings", "LinuxPlatform", "NodeCore", "Membership", "DHCP",
+            "CTestStartup", "BackupRestore", "TestSupport", "Settings", "LinuxPlatform", "NodeCore", "Membership",
+            "DHCP",
             "ClusterState", "Alerting",
             "Wire",
         ], path: "Tests/Admin/SettingsTests",
@@ -495,7 +505,8 @@ let simulator: [Target] = [
 let isFuzzing = Context.environment["BRAMBLE_FUZZ"] != nil
 let decoders: [Target.Dependency] = [
     "CTestStartup", "Alerts", "DeploySources", "Mirrors", "SystemUpdates",
-    "Telemetry", "Maintenance", "Backups", "Deploying", "Updates", "Cards", "Internet", "SiteCertificates", "Drill",
+    "BackupRestore", "Telemetry", "Maintenance", "Backups", "Deploying", "Updates", "Cards", "Internet",
+    "SiteCertificates", "Drill",
     "SiteRules", "Certificates", "ClusterState", "ReverseProxy", "HTTPCore", "Outside", "HomeLink", "Homes",
     "HomeLinking",
     "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "WebServer", "Exchange", "LinuxPlatform", "NodeCore",

@@ -41,8 +41,6 @@ struct Bramble: AsyncParsableCommand {
         Password.self,
         SSHKey.self,
         Serve.self,
-        Backup.self,
-        Restore.self,
         Identify.self,
         Drain.self,
         Resume.self,

@@ -19,10 +19,6 @@ public struct ControlReply: Codable, Hashable, Sendable {
     public var missing: [String]?
     /// Whether a browser may set the first password, if requested.
     @Boxed public var setup: SetupReport?
-    /// The result of a `restore` request.
-    @Boxed public var restore: RestoreReport?
-    /// The recovery key for backups, if requested.
-    @Boxed public var recoveryKey: RecoveryKeyReport?
     /// The number of an `identify` request that another node hasn't confirmed yet. `GetIdentifyResult` takes it.
     public var pending: UInt32?
     /// The settings in force, if requested.
@@ -41,8 +37,6 @@ public struct ControlReply: Codable, Hashable, Sendable {
     @Boxed public var preview: SettingsPreview?
     /// The cards' SSH keys, if requested.
     public var sshKeys: [SSHKeyStatus]?
-    /// The result of a `nightly` request.
-    @Boxed public var nightly: NightlyReply?
     /// The private pages that a join may make public.
     @Boxed public var exposure: PrivatePageExposure?
     /// What the user should know although the request succeeded, in full sentences.
@@ -50,8 +44,8 @@ public struct ControlReply: Codable, Hashable, Sendable {
     var output: OperationOutput?
 
     enum CodingKeys: String, CodingKey {
-        case ok, error, message, node, key, release, missing, setup, restore, recoveryKey, pending, settings,
-            settingsTable, rejection, setting, history, change, preview, sshKeys, nightly, exposure, warning
+        case ok, error, message, node, key, release, missing, setup, pending, settings,
+            settingsTable, rejection, setting, history, change, preview, sshKeys, exposure, warning
     }
 
     /// The reply of a node that takes no requests at the moment.

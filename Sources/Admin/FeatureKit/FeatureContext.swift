@@ -23,6 +23,7 @@ package protocol FeatureContext: Sendable {
     var data: any DataFolder { get }
     var apps: any AppHosting { get }
     var appState: any AppStateAccess { get }
+    var restoring: any RestoreAccess { get }
     var logger: Logger { get }
     /// The jobs that exist so far. During `Feature.makeJobs`, these include the jobs of the feature's dependencies.
     var jobs: [any Job] { get }

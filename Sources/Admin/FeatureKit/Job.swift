@@ -42,6 +42,8 @@ package protocol Job: SettingsSubscriber {
     func decide(_ webhook: WebhookRequest) -> UploadDecision?
     /// Prepares for the settings that a confirmed restore is about to put in force. Only that node calls it.
     func willRestore(_ edits: [SettingEdit]) async
+    /// Whether a blank cluster gets this state from a backup. It shouldn't if it describes what may have changed since.
+    func restoresState(under key: String) -> Bool
     /// Takes over a connection to the publish socket, which can pass files, if its first line is for this job.
     func takeOver(_ channel: UnixChannel, firstLine: String) -> Bool
 
@@ -73,6 +75,7 @@ extension Job {
     package var topics: [StreamTopic] { [] }
     package func decide(_ webhook: WebhookRequest) -> UploadDecision? { nil }
     package func willRestore(_ edits: [SettingEdit]) async {}
+    package func restoresState(under key: String) -> Bool { false }
     package func takeOver(_ channel: UnixChannel, firstLine: String) -> Bool { false }
     package func alertSubjects(in configuration: Configuration) -> [ConditionDefinition.SubjectKind: [String]] { [:] }
     package func dismiss(_ code: Condition.Code) async -> ControlReply? { nil }

@@ -205,8 +205,6 @@ public struct Configuration: Hashable, Sendable {
     @Boxed public var dns = DNS()
     /// How long a failure must last until it is reported.
     public var alertDelay = Duration.seconds(30)
-    /// `[backup]`
-    @Boxed public var backup = Backup()
     /// `[lights]`
     @Boxed public var lights = Lights()
     /// `[log]`

@@ -25,7 +25,7 @@ extension Configuration {
                 (old, new) = ("old passwords", "new passwords")
             } else if old == new,
                 setting.path == "dns.secret" && dns.secret != newer.dns.secret
-                    || setting.path == "backup.secret" && backup.bucket.secret != newer.backup.bucket.secret
+                    || setting.path == "backup.secret" && setting.differs(self, newer)
                     || setting.path == "alerts.heartbeat" && setting.differs(self, newer)
             {
                 (old, new) = ("old secret", "new secret")

@@ -17,7 +17,7 @@ struct DashboardService: Service {
     private let daemonState: DaemonState
 
     init(
-        releases: DashboardReleases, backups: DashboardBackups,
+        releases: DashboardReleases,
         access: AccessService, daemonState: DaemonState, logger: Logger
     ) {
         server = DashboardServer(
@@ -28,8 +28,6 @@ struct DashboardService: Service {
         var backend = Self.makeBackend(daemonState, authenticator: access.authenticator)
         backend.passwords = access.passwords
         backend.releases = releases
-        backend.backups = backups
-        backend.restores = DashboardRestores(daemonState: daemonState)
         backend.connectors = CloudflaredInstaller(daemonState: daemonState)
         backend.probeURL = { daemonState.snapshot.jobs.first((any BrowserProbe).self)?.probeURL }
         self.backend = backend

@@ -31,6 +31,7 @@ struct DaemonInterfaces: FeatureContext {
     var data: any DataFolder { parts }
     var apps: any AppHosting { parts.apps }
     var appState: any AppStateAccess { parts.apps }
+    var restoring: any RestoreAccess { parts }
     var logger: Logger { parts.logger }
     var jobs: [any Job] { parts.daemonState.snapshot.jobs }
 }

@@ -18,7 +18,7 @@ struct JobContext: Sendable {
     let releaseManager: ReleaseManager
     /// Publishes a release on all nodes. Its `publish` blocks.
     let publisher: FolderPublisher
-    let backups: BackupCreator
+    let scrubber: StoreScrubber
     let site: ServedSite
     let siteMonitor: SiteSettingsMonitor
     let apps: AppRouting
@@ -48,6 +48,8 @@ extension JobContext: SiteHosting {
     func publicURL(of site: HostName?, reserved: [HostName]) -> String {
         PublicURL.make(for: site, reserved: reserved, daemonState.snapshot)
     }
+
+    func reportCorruption(of object: ObjectID) { scrubber.scheduleVerification(object, isBroken: true) }
 
     func closedPagesNote() -> String? { siteMonitor.currentClosedReleases().first?.note }
 }

@@ -13,11 +13,7 @@ final class Jobs: SettingsSubscriber {
     /// Creates the jobs that belong to no feature.
     private static func makeJobs(_ context: JobContext) -> [any Job] {
         [
-            BackupJob(context),
-            CardStateJob(context),
-            RestoreJob(context),
             RecoveryJob(context),
-            NightlyJob(context),
             ConditionJob(context),
             VisitCollector(daemonState: context.daemonState),
         ]

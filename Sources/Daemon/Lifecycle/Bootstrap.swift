@@ -52,7 +52,6 @@ struct Bootstrap {
         let activator: ReleaseActivator
         let scrubber: StoreScrubber
         let apps: AppRouting
-        let backups: BackupCreator
         let publishServer: PublishSocketServer
         let mdns: MDNSService
         let fileWriter: NodeFileWriter
@@ -80,15 +79,10 @@ struct Bootstrap {
             apps = AppRouting(
                 node: session.node, drainedApps: files.drainedApps, daemonState: daemonState, mailbox: mailbox,
                 logger: logger)
-            backups = BackupCreator(store: store, apps: apps, daemonState: daemonState) { [scrubber] in
-                scrubber.scheduleVerification($0, isBroken: true)
-            }
             publishServer = try PublishSocketServer(
                 path: PublishSocket.path(forControlSocket: configuration.node.controlSocket), store: store,
                 logger: logger,
                 freeSpaceAdvice: { [releaseManager] in releaseManager.freeSpaceAdvice() },
-                backUp: { [backups] in backups.commands.continuation.yield($0) },
-                restore: { daemonState.restore?.receive($0, on: $1) },
                 takeOver: { channel, line in
                     daemonState.snapshot.jobs.contains { $0.takeOver(channel, firstLine: line) }
                 },
@@ -139,7 +133,6 @@ struct Bootstrap {
             uploads: uploads, comparisons: folderPublisher.comparisons, daemonState: daemonState, logger: logger)
         let dashboard = DashboardService(
             releases: dashboardReleases,
-            backups: DashboardBackups(creator: backups, events: daemonState.events),
             access: AccessService(files: files, daemonState: daemonState, mailbox: mailbox, logger: logger),
             daemonState: daemonState, logger: logger)
         let tunnels = TunnelService(
@@ -168,7 +161,7 @@ struct Bootstrap {
         let jobs = Jobs(
             JobContext(
                 daemonState: daemonState, mailbox: mailbox, settings: settingsService, releaseManager: releaseManager,
-                publisher: folderPublisher, backups: backups, site: site, siteMonitor: siteSettingsMonitor,
+                publisher: folderPublisher, scrubber: scrubber, site: site, siteMonitor: siteSettingsMonitor,
                 apps: apps, files: files, fileWriter: fileWriter, logHistory: logHistory, logger: logger,
                 serveLinkedHome: { [weak web] in web?.serveLinkedHome(on: $0) ?? false }))
         jobSettings.set(jobs)

@@ -1,5 +1,6 @@
 internal import Alerts
 internal import Apps
+internal import BackupRestore
 internal import Cards
 internal import DNS
 internal import DeploySources
@@ -26,6 +27,7 @@ package func registerFeatures() {
         AlertsFeature.self,
         VisitorsFeature.self,
         DrillFeature.self,
+        BackupsFeature.self,
         UpdatesFeature.self,
         SourcesFeature.self,
         MirrorsFeature.self,

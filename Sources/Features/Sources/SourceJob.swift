@@ -50,6 +50,9 @@ final class SourceJob: Job {
 
     func willRestore(_ edits: [SettingEdit]) async { await SourceSetup.markRestored(edits, on: context.node) }
 
+    /// A source must know its last commit before it starts, or it would deploy that over the restored release.
+    func restoresState(under key: String) -> Bool { key.hasPrefix("source") }
+
     // MARK: - Reports
 
     func addStatus(_ view: NodeView, at now: Instant, to report: inout StatusReport) {

@@ -1,6 +1,7 @@
 import ClusterState
 import Testing
 
+@testable import BackupRestore
 @testable import Settings
 
 @Suite("Names and addresses as people paste them")

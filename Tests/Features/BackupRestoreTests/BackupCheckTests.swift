@@ -1,6 +1,7 @@
 import ControlAPI
 import Testing
 
+@testable import BackupRestore
 @testable import OperatorTools
 @testable import Settings
 
@@ -8,7 +9,7 @@ import Testing
 struct BackupCheckTests {
     @Test("a missing age is only a problem if there are nightly backups")
     func missingProgram() {
-        var backup = Configuration.Backup()
+        var backup = BackupSettings()
         #expect(BackupCheck.findings(backup, hasAge: false).isEmpty)
         backup.destination = .stick
         #expect(BackupCheck.findings(backup, hasAge: true).isEmpty)

@@ -1,7 +1,7 @@
 import Testing
 import Wire
 
-@testable import Dashboard
+@testable import BackupRestore
 
 @Suite("One-time links to a backup")
 struct BackupDownloadsTests {

@@ -4,7 +4,7 @@ import ControlAPI
 import Settings
 import Testing
 
-@testable import BrambleDaemon
+@testable import BackupRestore
 
 @Suite struct NightlyReportTests {
     /// A state as the first version stored it.
@@ -24,7 +24,7 @@ import Testing
         var state = NightlyState(Array(Self.stored.utf8))
         change(&state)
         return NightlyReport(
-            settings: Configuration.Backup(), state: state, isKeySaved: isKeySaved,
+            settings: BackupSettings(), state: state, isKeySaved: isKeySaved,
             now: hours.map { UInt64(1_800_000_000 + $0 * 3600) })
     }
 

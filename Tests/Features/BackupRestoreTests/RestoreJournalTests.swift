@@ -1,6 +1,6 @@
 import Testing
 
-@testable import BrambleDaemon
+@testable import BackupRestore
 
 @Suite struct RestoreJournalTests {
     private func message(isBlank: Bool = false, hasSiteWithoutUndo: Bool = false) -> String {

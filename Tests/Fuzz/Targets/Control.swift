@@ -1,3 +1,4 @@
+@testable import BackupRestore
 @testable import BrambleDaemon
 @testable import ControlAPI
 @testable import Drill

@@ -135,17 +135,6 @@ extension Condition.Code {
         "node_offline", .risk, .nodes, "% can't reach the Internet", of: .node, fix: .drain, traits: .local,
         causes: [.offline])
 
-    // MARK: - Work that one node does for all
-
-    package static let backup = Self(
-        "backup", .risk, .backups, "The nightly backup has failed", of: .backup, delay: 10, causes: [.offline],
-        recovery: "The nightly backup works again")
-    package static let backupKey = Self(
-        "backup_key", .risk, .backups, "Save the recovery key", of: .backup, fix: .saveKey, delay: 20, traits: .noLight,
-        causes: [.backup])
-    package static let appStateLost = Self("app_state_lost", .risk, .restore, "The apps' state of % is missing")
-    package static let restoreFailed = Self("restore_failed", .risk, .restore, "The apps' data isn't restored")
-
     // MARK: - A node's hardware
 
     package static let undervoltage = Self(
@@ -173,10 +162,6 @@ extension Condition.Code {
     package static let nameTaken = Self("name_taken", .advice, .settings, "Another device is called %", traits: .local)
     package static let nodeLimited = Self(
         "node_limited", .advice, .nodes, "A feature is off on %", of: .node, fix: .logs, traits: .local)
-    package static let appStateUnsaved = Self(
-        "app_state_unsaved", .advice, .backups, "Your apps' state has no nightly backup")
-    package static let backupInconsistent = Self(
-        "backup_inconsistent", .advice, .backups, "An app's backup may be inconsistent", of: .backup, traits: .notice)
     package static let pagesClosed = Self("pages_closed", .advice, .private, "Pages that were private stay closed")
     package static let netlifyRules = Self(
         "netlify_rules", .advice, .sites, "Rules from Netlify are ready for %", fix: .useRules)
@@ -188,7 +173,6 @@ extension Condition.Code {
         "change_conflict", .advice, .history, "% was set in two places", traits: .notice)
     package static let settingsTrial = Self("settings_trial", .advice, .history, "A change will be undone")
     package static let dnsRecord = Self("dns_record", .advice, .dns, "% also points elsewhere")
-    package static let restoreWaiting = Self("restore_waiting", .advice, .restore, "A restore isn't finished")
 
     // MARK: - A condition that only a newer version knows
 
@@ -205,11 +189,10 @@ extension Condition.Code {
         .accessLog, .visitFailed, .settingsFile, .editRefused, .settingsRemoved,
         .settingsConflict, .settingsBehind, .settingsDiffer, .settingsDamaged, .stateLost, .stateRepaired, .sharedFile,
         .tunnelDown, .tunnelDegraded, .dnsProvider, .dnsName, .dnsFailover, .nodeOffline,
-        .backup, .backupKey, .appStateLost, .restoreFailed,
         .undervoltage, .heat, .cardFull, .cardFailing, .cardReadOnly, .updating, .drained, .joinRequest,
-        .awaitingAdmission, .foreignTraffic, .nameTaken, .nodeLimited, .appStateUnsaved,
-        .backupInconsistent, .pagesClosed, .netlifyRules, .siteContent, .settingUnused, .releaseConflict,
-        .changeConflict, .settingsTrial, .dnsRecord, .restoreWaiting,
+        .awaitingAdmission, .foreignTraffic, .nameTaken, .nodeLimited, .pagesClosed, .netlifyRules, .siteContent,
+        .settingUnused, .releaseConflict,
+        .changeConflict, .settingsTrial, .dnsRecord,
         .unknown,
     ]
 }

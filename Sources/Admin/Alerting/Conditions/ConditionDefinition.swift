@@ -13,8 +13,6 @@ public struct ConditionDefinition: Sendable {
         /// Identified by its name.
         package static let app = Self("app")
         package static let tunnel = Self("tunnel")
-        /// There is at most one, with an empty ID.
-        package static let backup = Self("backup")
     }
 
     /// How a condition differs from most.

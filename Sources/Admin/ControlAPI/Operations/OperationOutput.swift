@@ -6,16 +6,27 @@ struct OperationOutput: Hashable, Sendable {
     let value: AnyValue
 }
 
+/// An output whose reply also has a message. `reply` must not be among its coding keys.
+public protocol OutputWithReply {
+    /// The reply that carries the output.
+    var reply: ControlReply { get set }
+}
+
 extension ControlOperation {
     /// Makes the reply that carries an output.
     public static func reply(_ output: Output) -> ControlReply {
         if let reply = output as? ControlReply { return reply }
-        return ControlReply(ok: true, output: OperationOutput(path: signature.outputPath, value: AnyValue(output)))
+        var reply = (output as? any OutputWithReply)?.reply ?? .success()
+        reply.output = OperationOutput(path: signature.outputPath, value: AnyValue(output))
+        return reply
     }
 
     /// Returns the output in a reply to this operation; nil if it has none.
     public static func output(of reply: ControlReply) -> Output? {
-        reply as? Output ?? reply.output?.value.base as? Output
+        let output = reply as? Output ?? reply.output?.value.base as? Output
+        guard var withReply = output as? any OutputWithReply else { return output }
+        withReply.reply = reply
+        return withReply as? Output
     }
 
     /// Decodes the line of a reply to this operation.

@@ -32,12 +32,6 @@ public struct CoreStatus: Codable, Hashable, Sendable {
     public var services: [ServiceStatus]?
     /// The tunnels and their connectors; nil if there are none.
     public var tunnels: [TunnelStatus]?
-    /// What is left to do after a restore; nil if nothing is.
-    @Boxed public var restore: RestoreStatus?
-    /// The nightly backup; nil if there is none.
-    @Boxed public var backup: NightlyStatus?
-    /// What a new card would erase, in full sentences, by node ID; nil if no app has state.
-    public var cardWarnings: [String: String]?
     /// Whether the node is able to serve.
     public var health: HealthStatus
     /// The counts of dropped datagrams.
@@ -84,11 +78,9 @@ public struct CoreStatus: Codable, Hashable, Sendable {
     enum CodingKeys: String, CodingKey {
         case version, node, cluster, floating, sharing, lease, mdns, pairing, site, apps, services, health
         case drops, http, lights, hooks, lifelines, warnings
-        case backup
         case tunnels
         case problems = "troubles"
-        case dashboard, restore, conditions
-        case cardWarnings = "card_warnings"
+        case dashboard, conditions
         case realTime = "real_time"
     }
 

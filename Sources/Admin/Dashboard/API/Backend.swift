@@ -17,11 +17,6 @@ public struct Backend: Sendable {
     public var authenticator: any Authenticator
     /// Takes uploads, and reads the files of releases.
     public var releases: (any ReleaseStore)?
-    /// Makes backups.
-    public var backups: (any BackupMaker)?
-    let backupDownloads = BackupDownloads()
-    /// Takes the files of restores.
-    public var restores: (any RestoreReceiver)?
     /// Signs in and out, and sets the passwords.
     public var passwords: PasswordService?
     /// Downloads the programs of tunnels.

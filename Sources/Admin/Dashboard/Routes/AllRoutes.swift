@@ -9,11 +9,8 @@ extension Route {
     private static let areas: [[Route]] = [
         SiteRoutes.all,
         StatusRoutes.all,
-        NightlyRoutes.all,
         NodeRoutes.all,
         SettingsRoutes.all, TunnelRoutes.all,
-        BackupRoutes.all,
-        RestoreRoutes.all,
         SessionRoutes.all, PasswordRoutes.all, TokenRoutes.all,
     ]
 }

@@ -21,6 +21,9 @@ package protocol SiteHosting: Sendable {
     /// public name that no other site or app has and that isn't `reserved`, or else `localURL`.
     func publicURL(of site: HostName?, reserved: [HostName]) -> String
 
+    /// Has an object that doesn't match its hash repaired. Doesn't block.
+    func reportCorruption(of object: ObjectID)
+
     /// Says which pages of a live release were private and stay closed; nil if there are none.
     func closedPagesNote() -> String?
 }

@@ -62,7 +62,6 @@ public enum PreflightCheck {
         }
         findings += checkPeerReleasePorts(daemon.report, configuration)
         findings += serviceUser.withFilePermissions { HookChecks.findings(configuration.hooks) }
-        findings += BackupCheck.findings(configuration.backup)
         let leasedAddress =
             daemon.report?.lease?.address.flatMap { IPAddress($0) }
             ?? serviceUser.withFilePermissions {

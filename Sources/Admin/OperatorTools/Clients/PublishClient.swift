@@ -18,7 +18,7 @@ public struct PublishClient: Sendable {
         /// The request can't be carried out, for example because the site is unreadable.
         case failed(String)
 
-        static let malformedResponse = Failure.unreachable(
+        package static let malformedResponse = Failure.unreachable(
             "can't understand the daemon's answer. If you have just updated bramble, restart it: "
                 + "`sudo systemctl restart bramble`.")
 

@@ -91,7 +91,7 @@ public enum SettingsText {
             + details.map { "    " + $0 }
     }
 
-    static func line(_ difference: SettingDifference) -> String {
+    package static func line(_ difference: SettingDifference) -> String {
         let isHidden = difference.before == difference.after && difference.after.contains(SettingsEditor.mask)
         return "\(difference.path): \(difference.before) -> \(difference.after)" + (isHidden ? " (another secret)" : "")
             + (difference.lost == true ? " (lost against a change made elsewhere)" : "")

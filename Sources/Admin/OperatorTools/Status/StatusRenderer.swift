@@ -208,7 +208,6 @@ public struct StatusRenderer: Sendable {
             rows.append(("services", descriptions.joined(separator: "; ")))
         }
         if let skippedFiles = report.site.skippedFiles?.text { rows.append(("left out", skippedFiles)) }
-        if let backup = report.backup { rows.append(("backup", NightlyText.summary(backup))) }
         rows += featureRows
         let dismissed = Set((report.conditions ?? []).filter(\.isDismissed).map(\.code.rawValue)).sorted()
         if !dismissed.isEmpty { rows.append(("dismissed", dismissed.joined(separator: ", "))) }

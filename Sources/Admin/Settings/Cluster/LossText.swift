@@ -42,7 +42,6 @@ enum LossText {
         case "dns.names": "DNS for \(list(lost)) no longer follows your home's address."
         case "internet.forward_ports": "Your router is no longer asked to let in visitors from the Internet."
         case "http.trusted_proxies": "Proxies at \(list(lost)) are no longer trusted."
-        case "backup.to": "Nightly backups stop."
         case "git.build": "Your site is no longer built after a git push."
         case _ where key.isSecret: "The setting \(key) is removed."
         case _ where isWhole:

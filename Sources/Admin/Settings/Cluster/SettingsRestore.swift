@@ -51,8 +51,7 @@ public struct SettingsRestore: Sendable {
         let valid = Self.droppingInvalid(mode.keepsAdded ? additions.keepingEdits : wanted, in: editor, notes: &notes)
         edits = valid.filter {
             Self.disturbance(by: $0.key) == nil && !(mode.keepsDashboardAccess && $0.key.canLockOut)
-                // A source that comes back or changes would publish over the restored release at once.
-                && (mode.isBlank || !$0.key.isSource)
+                && (mode.isBlank || $0.key.publisherName == nil)
         }
         // What is only valid together with a held value waits with it.
         while case let broken = Set(editor.check(edits).errors.map(\.key)),
@@ -71,7 +70,7 @@ public struct SettingsRestore: Sendable {
         let keys = (held.leaseIdentity == nil ? [] : [SettingKey.floatingAddresses]) + held.edits.map(\.key)
         let topics = keys.map { key in
             disturbance(by: key)
-                ?? (key.isSource ? "sources" : key.canLockOut ? "access to the dashboard" : "other settings")
+                ?? key.publisherName ?? (key.canLockOut ? "access to the dashboard" : "other settings")
         }
         return topics.reduce(into: []) { if !$0.contains($1) { $0.append($1) } }
     }
@@ -93,7 +92,6 @@ public struct SettingsRestore: Sendable {
         case ("tunnel", _): return "tunnels"
         case ("internet", "forward_ports"): return "port forwarding"
         case ("https", "names"): return "orders of certificates"
-        case ("backup", _): return "nightly backups"
         default:
             let firstOfSection = SettingDefinition.all.first { $0.section == key.parts.first }
             if let name = key.definition?.heldName ?? firstOfSection?.heldName { return name }
@@ -209,6 +207,6 @@ public struct SettingsRestore: Sendable {
 }
 
 extension SettingKey {
-    /// Whether the key names a `[[source]]`.
-    public var isSource: Bool { parts.first == "source" }
+    /// What the key's section is called if it publishes sites by itself; nil if it doesn't.
+    public var publisherName: String? { SettingDefinition.all.first { $0.section == parts.first }?.publisherName }
 }

@@ -26,7 +26,6 @@ package enum PastedSettings {
         if section == "dns", let names = table["home_names"]?.fields {
             table["home_names"] = .table(renaming(names, home).mapValues { map($0, Pasted.domain) })
         }
-        if section == "backup" { convertBucket(&table) }
         for setting in SettingDefinition.all where setting.section == section { setting.convertPasted?(&table) }
         return table
     }

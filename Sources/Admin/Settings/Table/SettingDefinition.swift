@@ -65,6 +65,8 @@ public struct SettingDefinition: Sendable {
     private(set) var rootOnlyReason: String?
     /// What it is called while it waits for the confirmation after a restore; nil if it needn't wait.
     private(set) var heldName: String?
+    /// What it is called if it publishes sites by itself; nil if it doesn't.
+    package private(set) var publisherName: String?
     /// What stops working when it is removed, as a sentence; nil if a general one will do.
     private(set) var lossText: String?
     /// Converts the names and addresses that people paste into the fields of its section.
@@ -99,6 +101,14 @@ public struct SettingDefinition: Sendable {
     package func heldAfterRestore(as name: String) -> Self {
         var setting = self
         setting.heldName = name
+        return setting
+    }
+
+    /// Returns the setting, whose section publishes sites by itself. It would publish over restored releases, so a blank
+    /// cluster gets it last, and any other after a confirmation. `name` stands for the section in messages.
+    package func publishingSites(as name: String) -> Self {
+        var setting = self
+        setting.publisherName = name
         return setting
     }
 
@@ -161,7 +171,7 @@ extension SettingDefinition {
     /// The settings table. Settings are read in this order, and messages name them in this order.
     public static let all: [SettingDefinition] = Array(
         [
-            cluster, node, floating, hooks, site, git, http, https, dashboard, routing, dns, backup,
+            cluster, node, floating, hooks, site, git, http, https, dashboard, routing, dns,
             features.elements,
             lights,
             log,

@@ -33,7 +33,7 @@ public enum QuietHoursFormat {
     private static func twoDigits(_ number: Int) -> String { (number < 10 ? "0" : "") + "\(number)" }
 
     /// Parses `HH:MM` into minutes since midnight; nil if it is malformed.
-    static func parseTime(_ text: String) -> Int? {
+    package static func parseTime(_ text: String) -> Int? {
         let bytes = Array(text.utf8)
         let digits = [0, 1, 3, 4].compactMap { bytes.count == 5 ? Int(bytes[$0]) - 0x30 : nil }
         guard digits.count == 4, digits.allSatisfy((0...9).contains), bytes[2] == UInt8(ascii: ":") else { return nil }

@@ -51,10 +51,6 @@ struct PublishSession {
     let store: ObjectStore
     let publish: PublishHandler
     let compare: CompareHandler
-    /// Takes over the connection of `bramble backup create`.
-    let backUp: @Sendable (UnixChannel) -> Void
-    /// Takes over the connection of `bramble restore`.
-    let restore: @Sendable (RestoreUpload, UnixChannel) -> Void
     /// Offers the connection and its first line to the jobs, and returns whether one has taken it over.
     let takeOver: @Sendable (UnixChannel, String) -> Bool
     let translator: @Sendable (HostName?, ObjectStore) -> NetlifyImport
@@ -77,10 +73,6 @@ struct PublishSession {
             if let request = try? JSONCoding.decode(ComparisonRequest.self, from: line.utf8), request.isComparison {
                 compare(request, channel)
                 return channel.close()
-            }
-            if (try? JSONCoding.decode(BackupFileRequest.self, from: line.utf8)) == .init() { return backUp(channel) }
-            if let upload = try? JSONCoding.decode(RestoreUpload.self, from: line.utf8) {
-                return restore(upload, channel)
             }
             if takeOver(channel, line) { return }
             let header = try decodeHeader(in: line)

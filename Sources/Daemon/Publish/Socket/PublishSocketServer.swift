@@ -20,8 +20,6 @@ final class PublishSocketServer: ThreadService {
     private let store: ObjectStore
     private let logger: Logger
     private let publish: PublishHandler
-    private let backUp: @Sendable (UnixChannel) -> Void
-    private let restore: @Sendable (RestoreUpload, UnixChannel) -> Void
     private let takeOver: @Sendable (UnixChannel, String) -> Bool
     private let translator: @Sendable (HostName?, ObjectStore) -> NetlifyImport
     private let compare: CompareHandler
@@ -39,8 +37,6 @@ final class PublishSocketServer: ThreadService {
     /// concurrently. `freeSpaceAdvice` suggests what to remove from a full disk.
     init(
         path: String, store: ObjectStore, logger: Logger, freeSpaceAdvice: @escaping @Sendable () -> String? = { nil },
-        backUp: @escaping @Sendable (UnixChannel) -> Void = { $0.close() },
-        restore: @escaping @Sendable (RestoreUpload, UnixChannel) -> Void = { $1.close() },
         takeOver: @escaping @Sendable (UnixChannel, String) -> Bool = { _, _ in false },
         translator: @escaping @Sendable (HostName?, ObjectStore) -> NetlifyImport = {
             NetlifyImport(store: $1, host: $0)
@@ -48,8 +44,6 @@ final class PublishSocketServer: ThreadService {
         compare: @escaping CompareHandler, publish: @escaping PublishHandler
     ) throws(SystemError) {
         self.freeSpaceAdvice = freeSpaceAdvice
-        self.backUp = backUp
-        self.restore = restore
         self.takeOver = takeOver
         self.translator = translator
         self.compare = compare
@@ -100,7 +94,7 @@ final class PublishSocketServer: ThreadService {
             return true
         }
         let session = PublishSession(
-            channel: channel, store: store, publish: publish, compare: compare, backUp: backUp, restore: restore,
+            channel: channel, store: store, publish: publish, compare: compare,
             takeOver: takeOver, translator: translator, freeSpaceAdvice: freeSpaceAdvice, logger: logger)
         guard isAccepted else { return session.rejectAsBusy() }
         do throws(SystemError) {

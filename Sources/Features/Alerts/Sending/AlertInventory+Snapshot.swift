@@ -20,7 +20,6 @@ extension AlertInventory {
                 add(kind, names, isReportedElsewhere: job.scope == .allHomes && isWorkElsewhere)
             }
         }
-        add(.backup, configuration.backup.destination != .off ? [""] : [])
         guard let homes, !homes.own.isRemoved else { return }
         add(
             homes.list.active.map { home in

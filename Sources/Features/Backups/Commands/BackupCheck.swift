@@ -1,11 +1,12 @@
 internal import ControlAPI
 internal import LinuxPlatform
+internal import OperatorTools
 internal import Settings
 
 /// Checks that this node can make the nightly backups. Any node can become the one that does.
 enum BackupCheck {
     /// A finding if `age` is missing and the settings need it.
-    static func findings(_ backup: Configuration.Backup, hasAge: Bool = AgeProcess.isInstalled) -> [Finding] {
+    static func findings(_ backup: BackupSettings, hasAge: Bool = AgeProcess.isInstalled) -> [Finding] {
         guard backup.destination != .off, !hasAge else { return [] }
         return [
             .problem(

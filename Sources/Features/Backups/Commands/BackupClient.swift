@@ -1,17 +1,18 @@
-public import ControlAPI
+internal import ControlAPI
 internal import Glibc
 internal import LinuxPlatform
+internal import OperatorTools
 internal import SystemPackage
 
 /// Gets a new backup from the local daemon, through its publish socket.
-public struct BackupClient: Sendable {
+struct BackupClient: Sendable {
     private let path: String
 
     /// Creates a client for the daemon whose control socket is at `controlPath`.
-    public init(controlPath: String) { path = PublishSocket.path(forControlSocket: controlPath) }
+    init(controlPath: String) { path = PublishSocket.path(forControlSocket: controlPath) }
 
     /// Writes a backup to a descriptor, which `name` names in errors. `onProgress` gets the bytes so far.
-    public func create(to destination: Int32, name: String, onProgress: (UInt64) -> Void)
+    func create(to destination: Int32, name: String, onProgress: (UInt64) -> Void)
         throws(PublishClient.Failure) -> CreatedBackupReport
     {
         let channel = try PublishClient.connect(to: path)

@@ -1,6 +1,7 @@
-import ArgumentParser
+internal import ArgumentParser
+internal import OperatorTools
 
-struct Backup: ParsableCommand {
+struct BackupCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "backup",
         abstract: "Save everything that makes the cluster in one encrypted file.",

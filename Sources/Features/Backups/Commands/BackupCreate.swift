@@ -1,8 +1,8 @@
-import ArgumentParser
-import ControlAPI
-import Glibc
-import OperatorTools
-import Settings
+internal import ArgumentParser
+internal import ControlAPI
+internal import Glibc
+internal import OperatorTools
+internal import Settings
 
 struct BackupCreate: ParsableCommand {
     static let configuration = CommandConfiguration(

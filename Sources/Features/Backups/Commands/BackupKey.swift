@@ -1,7 +1,7 @@
-import ArgumentParser
-import ControlAPI
-import OperatorTools
-import Settings
+internal import ArgumentParser
+internal import ControlAPI
+internal import OperatorTools
+internal import Settings
 
 struct BackupKey: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -71,9 +71,6 @@ struct BackupKey: ParsableCommand {
     }
 
     private func send(_ request: BackupRequest) throws -> RecoveryKeyReport {
-        guard let report = try options.send(request, timeout: BackupRequest.timeout).recoveryKey else {
-            throw ControlClient.Failure.malformedResponse(path: options.controlPath).report()
-        }
-        return report
+        try options.send(request, timeout: BackupRequest.timeout)
     }
 }

@@ -1,7 +1,7 @@
-import ArgumentParser
-import ControlAPI
-import Glibc
-import OperatorTools
+internal import ArgumentParser
+internal import ControlAPI
+internal import Glibc
+internal import OperatorTools
 
 struct BackupList: ParsableCommand {
     static let configuration = CommandConfiguration(

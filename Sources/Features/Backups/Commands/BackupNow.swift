@@ -1,8 +1,8 @@
-import ArgumentParser
-import ControlAPI
-import Glibc
-import OperatorTools
-import Settings
+internal import ArgumentParser
+internal import ControlAPI
+internal import Glibc
+internal import OperatorTools
+internal import Settings
 
 struct BackupNow: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -39,7 +39,7 @@ struct BackupNow: ParsableCommand {
     private func wait(for attempt: UInt64) throws -> NightlyStatus {
         var deadline = ContinuousClock.now + Self.startTimeout
         while ContinuousClock.now < deadline {
-            guard let status = try options.daemon.send(GetStatus(), timeout: .seconds(30)).backup else {
+            guard let status = try options.daemon.send(GetStatus(), timeout: .seconds(30))[.backup] else {
                 throw Output.report(ValidationError("the nightly backup was turned off meanwhile."))
             }
             if status.attempts >= attempt { return status }

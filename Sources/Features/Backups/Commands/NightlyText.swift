@@ -1,8 +1,9 @@
-public import ControlAPI
+internal import ControlAPI
+internal import OperatorTools
 internal import Settings
 
 /// Formats the nightly backup for `bramble status` and `bramble backup`.
-public enum NightlyText {
+enum NightlyText {
     /// The row in `bramble status`.
     static func summary(_ status: NightlyStatus) -> String {
         let last = status.lastGood.map { backup in
@@ -21,7 +22,7 @@ public enum NightlyText {
     }
 
     /// What `bramble backup now` prints.
-    public static func result(_ backup: NightlyStatus.Backup) -> String {
+    static func result(_ backup: NightlyStatus.Backup) -> String {
         let text = "Made and verified \(backup.name) (\(HumanFormat.size(backup.bytes)), \(place(of: backup)))."
         return [text, backup.warning, backup.inconsistency, backup.note].compactMap { $0 }.map {
             TerminalText.escape($0) + "\n"
@@ -29,7 +30,7 @@ public enum NightlyText {
     }
 
     /// What `bramble backup list` prints.
-    public static func table(_ listing: NightlyListing, terminal: TerminalInfo) -> String {
+    static func table(_ listing: NightlyListing, terminal: TerminalInfo) -> String {
         let problems = listing.problems.map { TerminalText.escape($0) + "\n" }.joined()
         guard !listing.files.isEmpty else {
             return "Found no backups: \(TerminalText.escape(listing.place)) has none.\n" + problems

@@ -1,10 +1,10 @@
-import Glibc
-import ArgumentParser
-import ControlAPI
-import OperatorTools
-import Settings
+internal import Glibc
+internal import ArgumentParser
+internal import ControlAPI
+internal import OperatorTools
+internal import Settings
 
-struct Restore: ParsableCommand {
+struct RestoreCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "restore",
         abstract: "Restore a backup, or the data folder of an earlier version.",
@@ -43,7 +43,7 @@ struct Restore: ParsableCommand {
         @OptionGroup var daemon: DaemonOptions
 
         func execute(_ request: RestoreRequest) throws {
-            let reply = try daemon.send(request, timeout: timeout)
+            let reply = try daemon.send(request, timeout: timeout).reply
             if json { return Output.writeLine(try JSONCoding.string(reply)) }
             Output.writeMessage(TerminalText.escape(reply.message ?? ""))
         }
@@ -141,7 +141,7 @@ struct Restore: ParsableCommand {
 
         @Argument(
             help: .init("A node of the backup, and a node of this cluster, `wait` or `drop`.", valueName: "old=node"),
-            transform: Restore.parseAssignment)
+            transform: RestoreCommand.parseAssignment)
         var assignments: [(old: String, new: String)]
 
         @OptionGroup var options: Options

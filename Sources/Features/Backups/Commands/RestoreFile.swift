@@ -1,11 +1,11 @@
-import ArgumentParser
-import Backups
-import ControlAPI
-import Glibc
-import LinuxPlatform
-import OperatorTools
-import Settings
-import Wire
+internal import ArgumentParser
+internal import Backups
+internal import ControlAPI
+internal import Glibc
+internal import LinuxPlatform
+internal import OperatorTools
+internal import Settings
+internal import Wire
 
 struct RestoreFile: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -67,7 +67,7 @@ struct RestoreFile: ParsableCommand {
         name: .long,
         help: .init(
             "The node that gets the apps' state of a node of the backup, or `wait` or `drop`.", valueName: "old=node"),
-        transform: Restore.parseAssignment)
+        transform: RestoreCommand.parseAssignment)
     var assign: [(old: String, new: String)] = []
 
     @Flag(name: .long, help: "Only verify the file, and show what is inside.")
@@ -99,14 +99,14 @@ struct RestoreFile: ParsableCommand {
         let id = try from.map { try stage(from: $0, key: key) } ?? stage(file ?? "", key: key)
         // After a restore there is nothing left to discard, and a running one can't be.
         defer {
-            _ = try? ControlClient(path: daemon.controlPath, timeout: Restore.timeout).send(
+            _ = try? ControlClient(path: daemon.controlPath, timeout: RestoreCommand.timeout).send(
                 RestoreRequest(.discard, id: id))
         }
         guard let preview = try send(.preview, id: id)?.preview else { throw malformedResponse() }
         if !json { Output.write(RestoreText.preview(preview)) }
         if dryRun { return json ? try Output.writeJSON(RestoreReport(preview: preview), failure: nil) : () }
         if keepAdded == nil, preview.losses?.isEmpty == false, !yes, !json, ConfirmationPrompt.isInteractive {
-            keepAdded = ConfirmationPrompt.offer(Restore.keepQuestion)
+            keepAdded = ConfirmationPrompt.offer(RestoreCommand.keepQuestion)
         }
         try ask(about: preview)
         let result = try apply(id)
@@ -142,7 +142,7 @@ struct RestoreFile: ParsableCommand {
         request.key = key
         let progress = ProgressLine()
         progress.show("reading and verifying the backup")
-        let reply: ControlReply
+        let reply: NightlyRequest.Output
         do throws(ControlClient.Failure) {
             defer { progress.clear() }
             // The storage helper gives up after 12 hours, too.
@@ -211,7 +211,7 @@ struct RestoreFile: ParsableCommand {
     private func send(_ action: RestoreRequest.Action, id: String? = nil) throws -> RestoreReport? {
         let nodes = Dictionary(assign.map { ($0.old, $0.new) }) { $1 }
         let options = RestoreOptions(credentials: credentials, appState: appState, nodes: nodes, keepAdded: keepAdded)
-        return try daemon.send(RestoreRequest(action, id: id, options: options), timeout: Restore.timeout)
+        return try daemon.send(RestoreRequest(action, id: id, options: options), timeout: RestoreCommand.timeout)
             .restore
     }
 

@@ -1,10 +1,11 @@
-public import ControlAPI
+internal import ControlAPI
+internal import OperatorTools
 internal import Settings
 
 /// The output of `bramble restore`. Every line is escaped, and ends with a newline.
-public enum RestoreText {
+enum RestoreText {
     /// What is in a file, and what restoring it would do.
-    public static func preview(_ preview: RestorePreview) -> String {
+    static func preview(_ preview: RestorePreview) -> String {
         let made =
             (preview.time.map { " of \(DateText.format($0))" } ?? "")
             + (preview.version.map { ", made by bramble \($0)" } ?? "")
@@ -33,7 +34,7 @@ public enum RestoreText {
     }
 
     /// What stops working unless the additions since the backup are kept; empty if nothing does.
-    public static func losses(_ sentences: [String], areKept: Bool = false) -> String {
+    static func losses(_ sentences: [String], areKept: Bool = false) -> String {
         let title =
             areKept
             ? "This was added after the backup, and stays. It only stops working with --no-keep-added:"
@@ -42,7 +43,7 @@ public enum RestoreText {
     }
 
     /// What a restore has done. `shown` are the notes that the user has seen in the preview.
-    public static func result(_ result: RestoreResult, shown: [String]) -> String {
+    static func result(_ result: RestoreResult, shown: [String]) -> String {
         var lines = result.done.isEmpty ? ["The cluster has all of that already."] : result.done
         lines += result.notes.filter { !shown.contains($0) }
         lines += section("To undo it, run in this order:", result.undo)
@@ -51,7 +52,7 @@ public enum RestoreText {
     }
 
     /// What is left to do after a restore.
-    public static func status(_ status: RestoreStatus, settings: [SettingDifference]) -> String {
+    static func status(_ status: RestoreStatus, settings: [SettingDifference]) -> String {
         let lines =
             waiting(status.waiting, settings) + (status.waiting.isEmpty ? [] : [advice])
             + section("Apps' state that isn't on its node yet:", status.appState.map(line))

@@ -34,8 +34,7 @@ struct AppStateCollector: Sendable {
     private static let emptySizes: Set<UInt64> = [0, 4096]
     private static let maxProblemLength = 300
 
-    let daemonState: DaemonState
-    let monitor: AppRouting
+    let context: any FeatureContext
     let recorder: CardStateRecorder
     var helper = StorageHelper()
 
@@ -44,7 +43,7 @@ struct AppStateCollector: Sendable {
         states: [BackupIndex.AppState], failures: [String]
     ) {
         let members = node.members.sorted { ($0.info.name, $0.id) < ($1.info.name, $1.id) }
-        let trailers = await NodeRPC.map(members) { member in
+        let trailers = await members.concurrentMap(limit: PeerLimits.maxConcurrentRequests) { member in
             (try? await request("", from: member.id) { _ in }) ?? Trailer(problem: "the backup was cancelled")
         }
         var states: [BackupIndex.AppState] = []
@@ -66,7 +65,7 @@ struct AppStateCollector: Sendable {
 
     /// Retention must know of a loss that the survey has just revealed.
     private func waitForRecord(of node: NodeID, with folders: [String: String]) async {
-        let writer = RecordWriter(daemonState: daemonState, mailbox: monitor.mailbox)
+        let writer = context.node
         func isCurrent(_ records: SharedRecords) -> Bool { records[CardState.key(node)]?.folders ?? [:] == folders }
         guard !isCurrent(writer.records) else { return }
         await writer.update({ _ in }, until: isCurrent)
@@ -75,7 +74,7 @@ struct AppStateCollector: Sendable {
 
     /// Retention needs a current record, but an older node updates its own only now and then, or never.
     private func record(_ state: CardState?, of node: NodeID) async {
-        let (writer, key) = (RecordWriter(daemonState: daemonState, mailbox: monitor.mailbox), CardState.key(node))
+        let (writer, key) = (context.node, CardState.key(node))
         guard writer.records[key] != state else { return }
         await writer.update({ $0.write(state, to: key) }, until: { $0[key] == state })
     }
@@ -93,7 +92,7 @@ struct AppStateCollector: Sendable {
     }
 
     private func request(_ app: String, from id: NodeID, to sink: PeerStreams.Sink) async throws -> Trailer {
-        let node = daemonState.snapshot.node
+        let node = context.node.view.node
         if id == node?.session.node { return try await readLocal(app, to: sink) }
         guard let member = node?.members.first(where: { $0.id == id }) else {
             return Trailer(problem: "that node has left the cluster")
@@ -101,12 +100,12 @@ struct AppStateCollector: Sendable {
         func failure(_ error: NodeRPCError) -> Trailer { Trailer(problem: error.message(node: member.info.name)) }
         guard member.state.isPresent else { return failure(.down) }
         guard member.info.replicatesSite else { return failure(.olderVersion) }
-        guard let address = member.address, let exchange = daemonState.exchange.value else {
+        guard let address = member.address, let streams = context.peers.streams else {
             return failure(.unreachable)
         }
         let peer = Peer(node: id, address: ReleasePort.address(forGossip: address))
         do {
-            let bytes = try await exchange.streams.read(
+            let bytes = try await streams.read(
                 Self.service, request: Array(app.utf8), from: peer,
                 timeout: app.isEmpty ? Self.timeout.survey : Self.timeout.read, to: sink)
             guard var trailer = try? JSONCoding.decode(Trailer.self, from: bytes) else { return failure(.unreachable) }
@@ -128,7 +127,7 @@ struct AppStateCollector: Sendable {
                     return Trailer(sizes: sizes, used: Set(folders.keys), folders: folders)
                 }
                 guard try helper.appsWithState().contains(app),
-                    let pause = await monitor.pause(app, lockTimeout: Self.lockTimeout)
+                    let pause = await context.appState.pause(app, lockTimeout: Self.lockTimeout)
                 else {
                     return try await copy(try helper.readState(of: app), to: sink)
                 }

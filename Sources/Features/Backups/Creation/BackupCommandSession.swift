@@ -1,5 +1,6 @@
 internal import Backups
 internal import ControlAPI
+internal import FeatureKit
 internal import Glibc
 internal import LinuxPlatform
 internal import Wire
@@ -8,7 +9,7 @@ internal import Wire
 struct BackupCommandSession {
     let channel: UnixChannel
     let creator: BackupCreator
-    let events: EventRecorder
+    let events: any EventSink
 
     /// How long the command may stop reading.
     private static let writeTimeout = Duration.seconds(900)

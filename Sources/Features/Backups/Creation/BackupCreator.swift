@@ -17,32 +17,22 @@ final class BackupCreator: Sendable {
     typealias Sink = (ArraySlice<UInt8>) async throws -> Void
 
     let states: AppStateCollector
-    /// The connections of `bramble backup create`, which `BackupJob` serves.
-    let commands = AsyncStream.makeStream(of: UnixChannel.self)
-    private let store: ObjectStore
-    private let daemonState: DaemonState
-    private let onCorruption: @Sendable (ObjectID) -> Void
+    private let context: any FeatureContext
     private let runningCount = Mutex(0)
 
     /// Enough for a nightly backup and a download. Each holds a manifest, and runs `age`.
     private static let maxRunning = 2
 
-    /// `onCorruption` gets an object that doesn't match its hash, to have it repaired.
-    init(
-        store: ObjectStore, apps: AppRouting, daemonState: DaemonState,
-        onCorruption: @escaping @Sendable (ObjectID) -> Void
-    ) {
-        (self.store, self.daemonState, self.onCorruption) = (store, daemonState, onCorruption)
-        let recorder = CardStateRecorder(daemonState: daemonState, mailbox: apps.mailbox)
-        states = AppStateCollector(daemonState: daemonState, monitor: apps, recorder: recorder)
+    init(_ context: any FeatureContext, recorder: CardStateRecorder) {
+        (self.context, states) = (context, AppStateCollector(context: context, recorder: recorder))
     }
 
     /// Returns the node's state and the key. Throws if no backup can be made now.
     @discardableResult
     func checkReadiness() throws(BackupError) -> (node: NodeSnapshot, key: RecoveryKey) {
-        if let reason = daemonState.snapshot.node?.lossRefusal { throw .failed(reason) }
+        if let reason = context.node.view.node?.lossRefusal { throw .failed(reason) }
         // A node that is behind without a release is blank, and its backups would displace the good ones.
-        guard let node = daemonState.snapshot.node, node.hasCurrentSettings,
+        guard let node = context.node.view.node, node.hasCurrentSettings,
             node.siteAccess != .behind || node.site.served != nil
         else {
             throw .failed(
@@ -58,7 +48,7 @@ final class BackupCreator: Sendable {
 
     /// Writes a backup to `sink`. Throws a `BackupError`, a `CancellationError`, or what `sink` throws.
     func create(to sink: Sink) async throws -> CreatedBackup {
-        _ = await daemonState.node { $0.hasCaughtUp }
+        _ = await context.changes.node { $0.hasCaughtUp }
         let (node, key) = try checkReadiness()
         defer { runningCount.withLock { $0 -= 1 } }
         let count = runningCount.withLock { count in
@@ -72,8 +62,8 @@ final class BackupCreator: Sendable {
     }
 
     private func write(_ node: NodeSnapshot, key: RecoveryKey, to sink: Sink) async throws -> CreatedBackup {
-        let configuration = daemonState.snapshot.configuration
-        let name = configuration.node.name
+        let configuration = context.node.view.configuration
+        let (name, store) = (configuration.node.name, context.sites.store)
         let planner = BackupPlanner(node: node, nodeName: name, store: store)
         let hold = ReleaseHold(planner.releases, in: store)
         defer { hold.release() }
@@ -86,7 +76,7 @@ final class BackupCreator: Sendable {
         let source = StoreBackupSource(store: store, states: states)
         // The survey may have revealed a loss. The other records must match the releases that were planned.
         var records = node.records
-        for record in daemonState.snapshot.node?.records.all ?? []
+        for record in context.node.view.node?.records.all ?? []
         where record.name.hasPrefix(CardState.kind) || record.name.hasPrefix(StateBackups.kind) {
             records.merge(record)
         }
@@ -129,7 +119,7 @@ final class BackupCreator: Sendable {
     }
 
     private func damage(to object: ObjectID, on node: String) -> BackupError {
-        onCorruption(object)
+        context.sites.reportCorruption(of: object)
         return .failed(
             "A file on the card of \(node) is damaged. The node gets it again from the others, if they have it. Try "
                 + "again in a minute, or on another node.")

@@ -11,7 +11,7 @@ internal import Settings
 internal import Wire
 
 /// Keeps this node's `CardState` current, reports those of all cards, and handles `bramble dismiss app_state_lost`.
-final class CardStateJob: Job, AppStateRecorder, CardAdvisor {
+struct CardStateJob: Job, AppStateRecorder, CardAdvisor {
     /// A change of this makes the node look at its state folders at once.
     private struct Trigger: Equatable {
         let apps: Set<String>
@@ -21,20 +21,19 @@ final class CardStateJob: Job, AppStateRecorder, CardAdvisor {
         let isDraining: Bool
     }
 
-    private let context: JobContext
+    let context: any FeatureContext
+    let recorder: CardStateRecorder
 
     private static let pollInterval = Duration.seconds(2)
     /// The longest time between two calls of the root helper: while a program has no state yet, and once all have.
     private static let maxBackoff = (empty: Duration.seconds(60), used: Duration.seconds(3600))
-
-    init(_ context: JobContext) { self.context = context }
 
     func run() async {
         guard StorageHelper().path != nil else { return }
         var last: Trigger?
         var (changedAt, dueAt) = (ContinuousClock.now, ContinuousClock.now)
         while await sleepUnlessCancelled(Self.pollInterval) {
-            let snapshot = context.daemonState.snapshot
+            let snapshot = context.node.view
             guard let node = snapshot.node, node.hasCurrentSettings else { continue }
             let (key, apps) = (
                 CardState.key(node.session.node), Set(snapshot.configuration.apps.filter(\.savesState).map(\.name))
@@ -45,23 +44,23 @@ final class CardStateJob: Job, AppStateRecorder, CardAdvisor {
                 lost: CardStateReport(node: node).lost.map(\.node), isDraining: node.isDraining)
             if trigger != last { (last, changedAt, dueAt) = (trigger, .now, .now) }
             guard dueAt <= .now, !apps.isEmpty || trigger.recorded != nil else { continue }
-            let used = try? await Set(context.backups.states.recorder.scan().keys)
+            let used = try? await Set(recorder.scan().keys)
             let maxBackoff = programs.isSubset(of: used ?? []) ? Self.maxBackoff.used : Self.maxBackoff.empty
             dueAt = .now + (apps.isSubset(of: used ?? []) ? maxBackoff : min((.now - changedAt) / 20, maxBackoff))
         }
     }
 
     func changeFolder(of app: String, _ change: @escaping @Sendable () throws -> Void) async throws {
-        try await context.backups.states.recorder.changeFolder(of: app, change)
+        try await recorder.changeFolder(of: app, change)
     }
 
     func cardWarning(for id: NodeID, at node: NodeSnapshot) -> String? { CardStateReport(node: node).warning(for: id) }
 
     func dismiss(_ code: Condition.Code) async -> ControlReply? {
         guard code == .appStateLost else { return nil }
-        let lost = context.daemonState.snapshot.node.map { CardStateReport(node: $0).lost } ?? []
+        let lost = context.node.view.node.map { CardStateReport(node: $0).lost } ?? []
         guard !lost.isEmpty else { return .failure("Nothing was changed, because no app's state is missing.") }
-        let isStored = await context.records.update { replica in
+        let isStored = await context.node.update { replica in
             for card in lost { replica.write(nil, to: CardState.key(card.node)) }
         } until: { records in
             lost.allSatisfy { records[CardState.key($0.node)] == nil }
@@ -77,7 +76,7 @@ final class CardStateJob: Job, AppStateRecorder, CardAdvisor {
         for member in node.knownMembers {
             warnings["\(member.id)"] = CardStateReport(node: node).warning(for: member.id)
         }
-        report.cardWarnings = warnings.isEmpty ? nil : warnings
+        report[.cardWarnings] = warnings.isEmpty ? nil : warnings
     }
 
     func conditions(_ snapshot: NodeView, at now: Instant) -> [Condition] {

@@ -10,18 +10,17 @@ internal import Wire
 
 /// Writes this node's `CardState`, and keeps requested changes of a state folder from counting as a loss.
 final class CardStateRecorder: Sendable {
-    private let daemonState: DaemonState
-    private let mailbox: Mailbox
+    private let context: any FeatureContext
     /// Counts the requested changes. A scan that overlaps one isn't recorded.
     private let changes = Mutex((begun: 0, ended: 0))
 
-    init(daemonState: DaemonState, mailbox: Mailbox) { (self.daemonState, self.mailbox) = (daemonState, mailbox) }
+    init(_ context: any FeatureContext) { self.context = context }
 
     /// Scans the state folders and updates the records. Returns the IDs of those with files, by app.
     func scan() async throws -> [String: String] {
         let ended = changes.withLock { $0.ended }
         let folders = try await BlockingThread.run(name: "bramble-state") { try StorageHelper().stateFolders() }
-        let snapshot = daemonState.snapshot
+        let snapshot = context.node.view
         guard let node = snapshot.node, node.hasCurrentSettings else { return folders.used }
         let (id, name) = (node.session.node, snapshot.configuration.node.name)
         let apps = Set(snapshot.configuration.apps.filter(\.savesState).map(\.name))
@@ -39,7 +38,7 @@ final class CardStateRecorder: Sendable {
         do {
             changes.withLock { $0.begun += 1 }
             defer { changes.withLock { $0.ended += 1 } }
-            if let id = daemonState.snapshot.node?.session.node { update { $0.expectChange(of: app, on: id) } }
+            if let id = context.node.view.node?.session.node { update { $0.expectChange(of: app, on: id) } }
             try await BlockingThread.run(name: "bramble-state") { try change() }
         }
         _ = try? await scan()
@@ -47,6 +46,6 @@ final class CardStateRecorder: Sendable {
 
     /// Changes the records on the node thread.
     func update(_ change: @escaping @Sendable (inout CardRecords) -> Void) {
-        mailbox.post(.updateRecords { CardRecords.update(&$0, change) })
+        context.changes.post { CardRecords.update(&$0, change) }
     }
 }

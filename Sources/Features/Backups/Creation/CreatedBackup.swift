@@ -1,5 +1,6 @@
 internal import Backups
 internal import ControlAPI
+internal import FeatureKit
 internal import Publishing
 internal import Settings
 
@@ -39,7 +40,7 @@ struct CreatedBackup: Sendable {
     var missingStates: [String] { Self.shorten(summary.missing.filter { !missingReleases.contains($0) }) }
 
     /// Adds an event, because whoever has the file and the key has all secrets.
-    func record(_ way: String, in events: EventRecorder) {
+    func record(_ way: String, in events: any EventSink) {
         let lack = summary.missing.first.map { " \($0)" } ?? ""
         events.record(
             .backup, "A backup of \(HumanFormat.size(bytes)) was \(way).\(lack)", level: lack.isEmpty ? .info : .warning

@@ -7,70 +7,64 @@ internal import Settings
 
 /// Makes, shows, replaces and confirms the recovery key.
 actor RecoveryKeyCommands {
-    private let settings: SettingsService
-    private let daemonState: DaemonState
+    private let context: any FeatureContext
     /// The latest request. Each waits for the one before it, or two could each make a key.
-    private var latest: Task<ControlReply, Never>?
+    private var latest: Task<RecoveryKeyReport, any Error>?
 
-    init(settings: SettingsService, daemonState: DaemonState) {
-        (self.settings, self.daemonState) = (settings, daemonState)
-    }
+    init(_ context: any FeatureContext) { self.context = context }
 
-    func respond(to request: BackupRequest) async -> ControlReply {
-        if request.action == .keyStatus { return await reply(showingKey: false) }
+    func respond(to request: BackupRequest) async throws -> RecoveryKeyReport {
+        if request.action == .keyStatus { return await report(showingKey: false) }
         let task = Task { [previous = latest] in
-            _ = await previous?.value
-            return await execute(request)
+            _ = await previous?.result
+            return try await execute(request)
         }
         latest = task
-        return await task.value
+        return try await task.value
     }
 
-    private func execute(_ request: BackupRequest) async -> ControlReply {
-        let node = await daemonState.node { $0.hasCaughtUp }
-        if let reason = daemonState.snapshot.node?.lossRefusal { return .failure(reason) }
+    private func execute(_ request: BackupRequest) async throws -> RecoveryKeyReport {
+        let node = await context.changes.node { $0.hasCaughtUp }
+        if let reason = context.node.view.node?.lossRefusal { throw Refusal(reason) }
         guard node != nil else {
-            return .failure(
+            throw Refusal(
                 "This node doesn't have the cluster's settings yet. Try again in a moment, or use another one.")
         }
-        let stored = StoredRecoveryKey(await settings.store.values)
+        let stored = StoredRecoveryKey(await context.settings.store.values)
         if let fingerprint = request.fingerprint, fingerprint != stored.key?.fingerprint {
-            return .failure(
+            throw Refusal(
                 "Nothing was changed, because the cluster has another recovery key by now. Show it with "
                     + "`sudo bramble backup key`, and save that one.")
         }
         switch (request.action, stored.key) {
         case (.confirmKey, nil):
-            return .failure(
+            throw Refusal(
                 "The cluster has no recovery key yet. Make one with `sudo bramble backup key`, and save it.")
         case (.confirmKey, let key?):
-            if !stored.isSaved, let problem = await submit(StoredRecoveryKey.confirmation(of: key)) {
-                return .failure(problem)
-            }
-            return await reply(showingKey: false)
+            if !stored.isSaved { try await submit(StoredRecoveryKey.confirmation(of: key)) }
+            return await report(showingKey: false)
         case (.replaceKey, _), (.showKey, nil):
             var random = SystemRandomNumberGenerator()
             let key = RecoveryKey(using: &random)
-            if let problem = await submit(StoredRecoveryKey.edit(storing: key)) { return .failure(problem) }
+            try await submit(StoredRecoveryKey.edit(storing: key))
             let event = stored.key.map { "replaced the key \($0.fingerprint)" } ?? "was made"
-            daemonState.events.record(.backup, "The recovery key \(key.fingerprint) \(event).")
-            return await reply(showingKey: true)
-        default: return await reply(showingKey: true)
+            context.events.record(.backup, "The recovery key \(key.fingerprint) \(event).", level: .info)
+            return await report(showingKey: true)
+        default: return await report(showingKey: true)
         }
     }
 
-    /// Returns the problem, if there is one.
-    private func submit(_ edit: SettingEdit) async -> String? {
-        let outcome = await settings.submit(SettingsProposal([edit], source: .command, time: SettingsProposal.now))
-        return outcome == .interrupted ? "This node stopped during the change. Run the command again." : outcome.problem
+    private func submit(_ edit: SettingEdit) async throws {
+        let outcome = await context.settings.submit(
+            SettingsProposal([edit], source: .command, time: SettingsProposal.now))
+        if outcome == .interrupted { throw Refusal("This node stopped during the change. Run the command again.") }
+        if let problem = outcome.problem { throw Refusal(problem) }
     }
 
-    private func reply(showingKey: Bool) async -> ControlReply {
-        let stored = StoredRecoveryKey(await settings.store.values)
+    private func report(showingKey: Bool) async -> RecoveryKeyReport {
+        let stored = StoredRecoveryKey(await context.settings.store.values)
         var report = RecoveryKeyReport(fingerprint: stored.key?.fingerprint, isSaved: stored.isSaved)
         if showingKey { (report.key, report.fileText) = (stored.key?.secret, stored.key?.fileText) }
-        var reply = ControlReply.success()
-        reply.recoveryKey = report
-        return reply
+        return report
     }
 }

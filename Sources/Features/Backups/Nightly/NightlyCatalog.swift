@@ -17,14 +17,14 @@ struct NightlyCatalog: Sendable {
     private static let timeout = Duration.seconds(25)
     private static let maxFiles = 2000
 
-    let daemonState: DaemonState
+    let context: any FeatureContext
 
-    private var settings: Configuration.Backup { daemonState.snapshot.configuration.backup }
+    private var settings: BackupSettings { context.node.view.configuration.backup }
 
     /// Lists the backups that this node reaches itself.
     func listLocal(_ place: NightlyRequest.Place) async throws(BackupError) -> NightlyReply {
         let settings = settings
-        let node = place == .bucket ? nil : daemonState.snapshot.configuration.node.name
+        let node = place == .bucket ? nil : context.node.view.configuration.node.name
         do {
             let store = try settings.store(at: place)
             let sizes = try await BlockingThread.run(name: "bramble-nightly") { try await store.list().sizes }
@@ -56,7 +56,7 @@ struct NightlyCatalog: Sendable {
         var chosen: Member?
         if place == .bucket {
             _ = try settings.store(at: place)
-            let node = daemonState.snapshot.node
+            let node = context.node.view.node
             chosen = node?.members.first { $0.id == node?.session.node }
         } else {
             func latest(_ files: [NightlyListing.File]) -> Int {
@@ -85,17 +85,17 @@ struct NightlyCatalog: Sendable {
 
     /// Passes the bytes of a backup to `sink`.
     func read(_ file: NightlyListing.File, at place: NightlyRequest.Place, to sink: BackupCreator.Sink) async throws {
-        let node = daemonState.snapshot.node
+        let node = context.node.view.node
         let members = node?.members.filter { $0.info.name == file.node && $0.state.isPresent } ?? []
         guard place != .bucket, !members.contains(where: { $0.id == node?.session.node }) else {
             return try await readLocal(file.name, at: place, to: sink)
         }
         let lost = BackupError.failed("The node that has this backup doesn't answer. Try again.")
-        guard let member = members.first, let address = member.address, let exchange = daemonState.exchange.value else {
+        guard let member = members.first, let address = member.address, let streams = context.peers.streams else {
             throw lost
         }
         do {
-            let problem = try await exchange.streams.read(
+            let problem = try await streams.read(
                 Self.service, request: JSONCoding.encode(NightlyRequest(.stage, place: place, name: file.name)),
                 from: Peer(node: member.id, address: ReleasePort.address(forGossip: address)), timeout: .seconds(120),
                 to: sink)
@@ -128,9 +128,10 @@ struct NightlyCatalog: Sendable {
         found: [(member: Member, files: [NightlyListing.File])], problems: [String]
     ) {
         _ = try settings.store(at: place)
-        let responses = await daemonState.nodeRPC
-            .broadcast(NightlyRequest(.listLocal, place: place), timeout: Self.timeout)
-            .sorted { $0.member.info.name < $1.member.info.name }
+        let (request, members) = (NightlyRequest(.listLocal, place: place), context.node.view.node?.knownMembers ?? [])
+        let responses = await members.concurrentMap(limit: PeerLimits.maxConcurrentRequests) {
+            PeerResponse(member: $0, result: await context.peers.send(request, to: $0.id, timeout: Self.timeout))
+        }.sorted { $0.member.info.name < $1.member.info.name }
         var found: [(member: Member, files: [NightlyListing.File])] = []
         var (problems, absences) = ([String](), [String: [String]]())
         for response in responses {
@@ -155,7 +156,7 @@ struct NightlyCatalog: Sendable {
     /// Adds what the names say, and sorts the files: each key's by number, and the keys by their latest date. On the
     /// same date, the cluster's key comes first.
     private func latestFirst(_ files: [NightlyListing.File]) -> [NightlyListing.File] {
-        let own = daemonState.snapshot.node.flatMap { StoredRecoveryKey($0.settings.values).key?.fingerprint }
+        let own = context.node.view.node.flatMap { StoredRecoveryKey($0.settings.values).key?.fingerprint }
         let parsed = files.filter { NightlyListing.File.isValidName($0.name) }.map { ($0, NightlyName($0.name)) }
         var latestDays: [String: Int] = [:]
         for case (_, let name?) in parsed { latestDays[name.series] = max(latestDays[name.series] ?? 0, name.day ?? 0) }

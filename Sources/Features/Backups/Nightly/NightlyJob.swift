@@ -2,7 +2,7 @@ internal import Alerting
 internal import Backups
 internal import ClusterState
 internal import ControlAPI
-internal import Deploying
+internal import Dashboard
 internal import Exchange
 internal import FeatureKit
 internal import JobCoordination
@@ -13,13 +13,16 @@ internal import Wire
 
 /// `[backup]`: the worker schedules the nightly backup, and the node that reaches the destination makes it.
 final class NightlyJob: Job {
-    private let context: JobContext
+    private let context: any FeatureContext
+    private let creator: BackupCreator
+    private let stager: NightlyStager
     private let runner: NightlyRunner
     private let catalog: NightlyCatalog
 
-    init(_ context: JobContext) {
-        (self.context, runner) = (context, NightlyRunner(context))
-        catalog = NightlyCatalog(daemonState: context.daemonState)
+    init(_ context: any FeatureContext, creator: BackupCreator, stage: RestoreStage) {
+        (self.context, self.creator, runner) = (context, creator, NightlyRunner(context, creator: creator))
+        stager = NightlyStager(context: context, stage: stage)
+        catalog = NightlyCatalog(context: context)
     }
 
     var subscriptions: [SettingsSubscription] {
@@ -32,52 +35,51 @@ final class NightlyJob: Job {
         isEnabled(in: configuration) ? [NightlyState.key, NightlyState.requestKey] : []
     }
 
+    func alertSubjects(in configuration: Configuration) -> [ConditionDefinition.SubjectKind: [String]] {
+        [.backup: isEnabled(in: configuration) ? [""] : []]
+    }
+
     func work() async {
         var scheduler = NightlyScheduler(context)
         await scheduler.run()
     }
 
     func run() async {
-        context.daemonState.exchange.value?.streams.setHandler(for: NightlyCatalog.service) { [catalog] request, send in
+        context.peers.streams?.setHandler(for: NightlyCatalog.service) { [catalog] request, send in
             try await catalog.respond(to: request, send: send)
         }
         await runner.run()
     }
 
-    var handlers: [OperationHandler] { [OperationHandler(NightlyRequest.self) { await self.respond(to: $0) }] }
+    var handlers: [OperationHandler] { [OperationHandler(NightlyRequest.self) { try await self.respond(to: $0) }] }
+    var routes: [Route] { NightlyRoutes.all }
 
-    private func respond(to request: NightlyRequest) async -> ControlReply {
-        let settings = context.daemonState.snapshot.configuration.backup
+    private func respond(to request: NightlyRequest) async throws(BackupError) -> NightlyRequest.Output {
+        let settings = context.node.view.configuration.backup
         let place = request.place ?? settings.place ?? .stick
-        var reply = ControlReply.success()
-        do throws(BackupError) {
-            switch request.action {
-            case .now: reply.nightly = NightlyReply(attempt: try await requestBackup())
-            case .list: reply.nightly = NightlyReply(listing: try await catalog.list(place))
-            case .stage: return try await NightlyStager(daemonState: context.daemonState).stage(request, at: place)
-            case .listLocal: reply.nightly = try await catalog.listLocal(place)
-            case .start:
-                guard place == settings.place else {
-                    throw .failed("The nodes have different settings under [backup].")
-                }
-                try context.backups.checkReadiness()
-                reply.nightly = NightlyReply(running: runner.start(request.run ?? 0))
-            case .result: reply.nightly = runner.result(of: request.run ?? 0)
+        var reply = NightlyRequest.Output()
+        switch request.action {
+        case .now: reply.nightly = NightlyReply(attempt: try await requestBackup())
+        case .list: reply.nightly = NightlyReply(listing: try await catalog.list(place))
+        case .stage: reply.restore = RestoreReport(id: try await stager.stage(request, at: place))
+        case .listLocal: reply.nightly = try await catalog.listLocal(place)
+        case .start:
+            guard place == settings.place else {
+                throw .failed("The nodes have different settings under [backup].")
             }
-        } catch {
-            return .failure(error.description)
+            try creator.checkReadiness()
+            reply.nightly = NightlyReply(running: runner.start(request.run ?? 0))
+        case .result: reply.nightly = runner.result(of: request.run ?? 0)
         }
         return reply
     }
 
     func addStatus(_ view: NodeView, at now: Instant, to report: inout StatusReport) {
-        let snapshot = context.daemonState.snapshot
-        report.backup = self.report(snapshot)?.status
+        report[.backup] = self.report(view)?.status
     }
 
     func writeMetrics(_ view: NodeView, at now: Instant, to page: inout MetricsPage) {
-        let snapshot = context.daemonState.snapshot
-        guard let state = report(snapshot)?.state else { return }
+        guard let state = report(view)?.state else { return }
         page.addGauge("bramble_backup_failures", "Nightly backups that have failed in a row.", Double(state.failures))
         page.addGauge(
             "bramble_backup_last_good_timestamp_seconds", "When the last good backup began; 0 if that isn't known.",
@@ -87,22 +89,21 @@ final class NightlyJob: Job {
     }
 
     func conditions(_ view: NodeView, at now: Instant) -> [Condition] {
-        let snapshot = context.daemonState.snapshot
-        return report(snapshot)?.conditions ?? []
+        report(view)?.conditions ?? []
     }
 
-    private func report(_ snapshot: DaemonState.Snapshot) -> NightlyReport? {
-        guard isEnabled(in: snapshot.configuration), let node = snapshot.node else { return nil }
+    private func report(_ view: NodeView) -> NightlyReport? {
+        guard isEnabled(in: view.configuration), let node = view.node else { return nil }
         return NightlyReport(
-            settings: snapshot.configuration.backup, state: NightlyState(node.records.jobState(NightlyState.key)),
+            settings: view.configuration.backup, state: NightlyState(node.records.jobState(NightlyState.key)),
             isKeySaved: StoredRecoveryKey(node.settings.values).isSaved,
             now: WallClock.unixMilliseconds.map { UInt64(clamping: $0 / 1000) })
     }
 
     /// Stores the request as a shared state, so that it survives a takeover. Returns the attempt to wait for.
     private func requestBackup() async throws(BackupError) -> UInt64 {
-        guard let report = report(context.daemonState.snapshot) else {
-            let held = context.daemonState.snapshot.node.flatMap { HeldSettings($0.settings) }
+        guard let report = report(context.node.view) else {
+            let held = context.node.view.node.flatMap { HeldSettings($0.settings) }
             if held?.edits.contains(where: { $0.key.parts == ["backup", "to"] }) == true {
                 throw .failed("After a restore, nightly backups wait until you run `sudo bramble restore confirm`.")
             }
@@ -113,7 +114,7 @@ final class NightlyJob: Job {
         guard report.isKeySaved else { throw .failed(NightlyReport.keyAdvice) }
         // A backup that is running may lack the latest changes.
         let attempt = (report.state.running?.attempt ?? report.state.attempts) &+ 1
-        guard await context.records.setState(Array("\(attempt)".utf8), for: NightlyState.requestKey) else {
+        guard await context.node.setState(Array("\(attempt)".utf8), for: NightlyState.requestKey) else {
             throw .failed("This node couldn't store the request. Try again, or use another node.")
         }
         return attempt

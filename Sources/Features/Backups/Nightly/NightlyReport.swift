@@ -5,7 +5,7 @@ internal import Settings
 
 /// Derives the status and the conditions of the nightly backup from the shared state.
 struct NightlyReport {
-    let settings: Configuration.Backup
+    let settings: BackupSettings
     let state: NightlyState
     let isKeySaved: Bool
     /// Unix time in seconds; nil if the clock isn't set.

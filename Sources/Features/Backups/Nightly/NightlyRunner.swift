@@ -12,12 +12,13 @@ internal import Wire
 ///
 /// A backup goes on if the worker changes, and the new worker gets its result.
 final class NightlyRunner: Sendable {
-    private let context: JobContext
+    private let context: any FeatureContext
+    private let creator: BackupCreator
     /// The ID of the backup that is running.
     private let running = LatestValue<UInt32?>(nil)
     private let lastResult = Mutex<(run: UInt32, reply: NightlyReply)?>(nil)
 
-    init(_ context: JobContext) { self.context = context }
+    init(_ context: any FeatureContext, creator: BackupCreator) { (self.context, self.creator) = (context, creator) }
 
     /// Starts a backup unless one is running or this one has ended. Returns the ID to ask for.
     func start(_ run: UInt32) -> UInt32 {
@@ -50,7 +51,7 @@ final class NightlyRunner: Sendable {
     }
 
     private func execute() async -> NightlyReply {
-        let settings = context.daemonState.snapshot.configuration.backup
+        let settings = context.node.view.configuration.backup
         guard let place = settings.place else { return NightlyReply(problem: "It was turned off.") }
         do {
             let backup = try await BlockingThread.run(name: "bramble-nightly") {
@@ -62,10 +63,10 @@ final class NightlyRunner: Sendable {
         }
     }
 
-    private func makeBackup(at place: NightlyRequest.Place, _ settings: Configuration.Backup) async throws
+    private func makeBackup(at place: NightlyRequest.Place, _ settings: BackupSettings) async throws
         -> NightlyStatus.Backup
     {
-        let series = try context.backups.checkReadiness().key.fingerprint
+        let series = try creator.checkReadiness().key.fingerprint
         let store = try settings.store(at: place)
         let (sizes, partial) = try await store.list()
         let delete = { (names: [String], isPartial: Bool) async -> [UnfreedSpace] in
@@ -82,7 +83,7 @@ final class NightlyRunner: Sendable {
         var unfreed = await delete(partial.filter { NightlyName($0)?.series == series }, true)
         let existing = sizes.keys.compactMap { NightlyName($0) }.filter { $0.series == series }
         // With two sticks that take turns, the last backup isn't on this one.
-        let state = NightlyState(context.records.state(NightlyState.key))
+        let state = NightlyState(context.node.state(NightlyState.key))
         let last = state.lastGood.flatMap { NightlyName($0.name) }.flatMap { $0.series == series ? $0.number : nil }
         let name = NightlyName(
             series: series, number: max(existing.map(\.number).max() ?? 0, last ?? 0) + 1,
@@ -94,7 +95,7 @@ final class NightlyRunner: Sendable {
         let lastComplete = state.lastComplete.flatMap { NightlyName($0) }
         if let latest = existing.max(by: { $0.number < $1.number }) {
             // A bucket that has reached its cap takes no backup before this.
-            let pinned = context.records.records.values(of: StateBackups.self).values.flatMap(\.pinned)
+            let pinned = context.node.records.values(of: StateBackups.self).values.flatMap(\.pinned)
             _ = await store.freeSpace(of: series) { deleted in
                 policy.expired(among: existing + deleted, after: latest, pinned: pinned + [lastComplete ?? latest])
             }
@@ -113,7 +114,7 @@ final class NightlyRunner: Sendable {
         if case .failed(let text)? = unfreed.first(where: { $0 != .locked }) { warnings.append(text) }
         var backup = NightlyStatus.Backup(
             name: name.description, destination: settings.displayName(of: place),
-            node: context.daemonState.snapshot.configuration.node.name, bytes: created.bytes, time: time)
+            node: context.node.view.configuration.node.name, bytes: created.bytes, time: time)
         (backup.complete, backup.warning) = (isComplete, warnings.isEmpty ? nil : warnings.joined(separator: " "))
         // This is no warning: the node may never get them, so an alert might never end.
         if !created.missingReleases.isEmpty {
@@ -137,7 +138,7 @@ final class NightlyRunner: Sendable {
     private func recordStates(in summary: BackupSummary, named name: NightlyName, lastComplete: NightlyName?) async
         -> [NightlyName]
     {
-        let records = context.records.records
+        let records = context.node.records
         var updated: [RecordKey<StateBackups>: StateBackups] = [:]
         for (node, card) in records.cardStates {
             var ends: [String: AppStateEnd] = [:]
@@ -149,7 +150,7 @@ final class NightlyRunner: Sendable {
         let keys = Set(records.values(of: StateBackups.self).keys).union(updated.keys).filter {
             records[$0] != updated[$0]
         }
-        await context.records.update { [updated] replica in
+        await context.node.update { [updated] replica in
             for key in keys { replica.write(updated[key], to: key) }
         } until: { records in
             keys.allSatisfy { records[$0] == updated[$0] }
@@ -159,7 +160,7 @@ final class NightlyRunner: Sendable {
 
     private func writeVerified(_ name: NightlyName, to store: any NightlyStore) async throws -> CreatedBackup {
         do {
-            let created = try await store.write(name.description, with: context.backups)
+            let created = try await store.write(name.description, with: creator)
             guard created.key.fingerprint == name.series else {
                 throw BackupError.failed("The recovery key was replaced meanwhile.")
             }

@@ -10,14 +10,14 @@ internal import Wire
 
 /// The worker's part of the nightly backup: decides when one is due, has a node make it, and records the result.
 struct NightlyScheduler {
-    private let context: JobContext
+    private let context: any FeatureContext
     private let startedAt = ContinuousClock.now
     /// This copy decides, so that a state that can't be stored doesn't cause one backup after another.
     private var state: NightlyState
     /// When the last good backup began, if this scheduler has started it.
     private var lastGoodStart: ContinuousClock.Instant?
     /// The end of the backoff, which only holds for these settings.
-    private var retry: (at: ContinuousClock.Instant, settings: Configuration.Backup)?
+    private var retry: (at: ContinuousClock.Instant, settings: BackupSettings)?
 
     private static let pollInterval = Duration.seconds(1)
     /// How often to look for a stick or a folder that no node has.
@@ -25,8 +25,8 @@ struct NightlyScheduler {
     /// How many polls in a row the node that makes the backup may miss.
     private static let maxMissedPolls = 10
 
-    init(_ context: JobContext) {
-        (self.context, state) = (context, NightlyState(context.records.state(NightlyState.key)))
+    init(_ context: any FeatureContext) {
+        (self.context, state) = (context, NightlyState(context.node.state(NightlyState.key)))
     }
 
     /// Runs until the task is cancelled.
@@ -34,7 +34,7 @@ struct NightlyScheduler {
         // A node that is often restarted must neither skip the backoff nor wait through all of it each time.
         delayRetry(by: min(NightlySchedule.backoff(afterFailures: state.failures), .seconds(900)))
         repeat {
-            let stored = NightlyState(context.records.state(NightlyState.key))
+            let stored = NightlyState(context.node.state(NightlyState.key))
             if stored.attempts > state.attempts { (state, lastGoodStart) = (stored, nil) }
             if stored.attempts < state.attempts { await save() }
             if let run = state.running { await follow(run, startedAt: nil) } else { await startIfDue() }
@@ -42,20 +42,20 @@ struct NightlyScheduler {
     }
 
     private mutating func startIfDue() async {
-        let snapshot = context.daemonState.snapshot
+        let snapshot = context.node.view
         let settings = snapshot.configuration.backup
         guard let node = snapshot.node, node.hasCurrentSettings, let place = settings.place else { return }
         let stored = StoredRecoveryKey(node.settings.values)
         guard let key = stored.key, stored.isSaved else { return }
         let target = NightlyState.target(of: settings, key: key)
-        let requested = NightlyState.requestedAttempt(context.records.state(NightlyState.requestKey))
+        let requested = NightlyState.requestedAttempt(context.node.state(NightlyState.requestKey))
         let isRequested = requested > state.attempts
         guard isRequested || isDue(settings, target: target) else { return }
 
         let attempt = max(state.attempts &+ 1, requested)
         let (start, localTime) = (ContinuousClock.now, WallClock.localSeconds)
         do throws(BackupError) {
-            let member = try await NightlyCatalog(daemonState: context.daemonState).chooseNode(for: place, key: key)
+            let member = try await NightlyCatalog(context: context).chooseNode(for: place, key: key)
             let run = NightlyState.Run(
                 id: try await begin(on: member, at: place), node: "\(member.id)", nodeName: member.info.name,
                 target: target, localTime: localTime, attempt: attempt)
@@ -71,7 +71,7 @@ struct NightlyScheduler {
         }
     }
 
-    private func isDue(_ settings: Configuration.Backup, target: UInt32) -> Bool {
+    private func isDue(_ settings: BackupSettings, target: UInt32) -> Bool {
         let now = ContinuousClock.now
         guard state.problem == nil else { return retry.map { $0.at <= now || $0.settings != settings } ?? true }
         let last = NightlySchedule.Last(localTime: state.localTime, age: lastGoodStart.map { now - $0 })
@@ -85,7 +85,7 @@ struct NightlyScheduler {
         let request = NightlyRequest(.start, place: place, run: .random(in: 0 ... .max))
         var problem = ""
         for _ in 0..<5 {
-            switch await context.daemonState.nodeRPC.send(request, to: member.id) {
+            switch await context.peers.send(request, to: member.id, timeout: PeerLimits.defaultTimeout) {
             case .success(let reply):
                 if let run = reply.nightly?.running { return run }
                 problem = reply.error ?? ""
@@ -98,14 +98,15 @@ struct NightlyScheduler {
 
     /// Waits for the result of a try. If the task is cancelled, the next worker goes on waiting.
     private mutating func follow(_ run: NightlyState.Run, startedAt: ContinuousClock.Instant?) async {
-        guard let node = context.daemonState.snapshot.node?.members.first(where: { "\($0.id)" == run.node })?.id else {
+        guard let node = context.node.view.node?.members.first(where: { "\($0.id)" == run.node })?.id else {
             // A restored cluster has the state from when its backup was running, on a node that it doesn't have.
             state.running = nil
             return await save()
         }
         var missedPolls = 0
         while await sleepUnlessCancelled(Self.pollInterval) {
-            switch await context.daemonState.nodeRPC.send(NightlyRequest(.result, run: run.id), to: node) {
+            let request = NightlyRequest(.result, run: run.id)
+            switch await context.peers.send(request, to: node, timeout: PeerLimits.defaultTimeout) {
             case .success(let reply) where reply.nightly?.running != nil: missedPolls = 0
             case .success(let reply):
                 guard let backup = reply.nightly?.backup else {
@@ -115,7 +116,7 @@ struct NightlyScheduler {
                 state.succeed(run, with: backup)
                 (lastGoodStart, retry) = (startedAt, nil)
                 let text = "\(backup.node) has made and verified a backup of \(HumanFormat.size(backup.bytes))."
-                context.daemonState.events.record(
+                context.events.record(
                     .backup,
                     [text, backup.warning, backup.inconsistency, backup.note].compactMap { $0 }.joined(separator: " "),
                     level: (backup.warning ?? backup.inconsistency) == nil ? .info : .warning)
@@ -133,15 +134,15 @@ struct NightlyScheduler {
         let previous = state.problem
         state.fail(attempt: attempt, problem)
         if state.problem != previous {
-            context.daemonState.events.record(.backup, "The nightly backup has failed. \(problem)", level: .warning)
+            context.events.record(.backup, "The nightly backup has failed. \(problem)", level: .warning)
         }
         delayRetry(by: NightlySchedule.backoff(afterFailures: state.failures))
         await save()
     }
 
     private mutating func delayRetry(by delay: Duration) {
-        retry = (.now + delay, context.daemonState.snapshot.configuration.backup)
+        retry = (.now + delay, context.node.view.configuration.backup)
     }
 
-    private func save() async { await context.records.setState(state.bytes, for: NightlyState.key) }
+    private func save() async { await context.node.setState(state.bytes, for: NightlyState.key) }
 }

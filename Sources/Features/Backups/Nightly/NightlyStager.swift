@@ -7,15 +7,16 @@ internal import Settings
 
 /// Passes a stored backup to a restore, in place of an upload.
 struct NightlyStager {
-    let daemonState: DaemonState
+    let context: any FeatureContext
+    let stage: RestoreStage
 
-    /// Verifies and stages the backup that a request names. The reply has the ID of the staged file.
-    func stage(_ request: NightlyRequest, at place: NightlyRequest.Place) async throws(BackupError) -> ControlReply {
-        guard let stage = daemonState.restore?.stage, let pipe = try? ThreadPipe() else {
+    /// Verifies and stages the backup that a request names. Returns the ID of the staged file.
+    func stage(_ request: NightlyRequest, at place: NightlyRequest.Place) async throws(BackupError) -> String {
+        guard let pipe = try? ThreadPipe() else {
             throw .failed("This node isn't ready. Try again in a few seconds.")
         }
-        let snapshot = daemonState.snapshot
-        let (catalog, settings) = (NightlyCatalog(daemonState: daemonState), snapshot.configuration.backup)
+        let snapshot = context.node.view
+        let (catalog, settings) = (NightlyCatalog(context: context), snapshot.configuration.backup)
         let text = request.key ?? ""
         let key =
             text.isEmpty ? snapshot.node.flatMap { StoredRecoveryKey($0.settings.values).key } : .init(parsing: text)
@@ -27,20 +28,21 @@ struct NightlyStager {
             }
             return nil
         }
-        var reply = ControlReply.success()
+        let result: Result<String, BackupError>
         do throws(RestoreFailure) {
             let input = RestoreInput(descriptor: pipe.descriptor) { true }
-            let id = try await stage.stage(input, key: text, isFromDashboard: request.isFromDashboard == true)
-            reply.restore = RestoreReport(id: id)
+            result = .success(try await stage.stage(input, key: text, isFromDashboard: request.isFromDashboard == true))
         } catch {
             let isKeyNeeded = [.wrongKey, .needsKey].contains(error.kind)
             let hint = file.key.flatMap { isKeyNeeded ? " Its key has the fingerprint \($0)." : nil } ?? ""
-            reply = .failure("\(file.name): \(error)\(hint)")
+            result = .failure(.failed("\(file.name): \(error)\(hint)"))
         }
         reading.cancel()
         pipe.closeThreadEnd()
         // To the restore, a file that couldn't be read only looks cut off.
-        if let problem = await reading.value, !reply.ok { throw .failed("\(problem) Nothing was changed.") }
-        return reply
+        if let problem = await reading.value, case .failure = result {
+            throw .failed("\(problem) Nothing was changed.")
+        }
+        return try result.get()
     }
 }

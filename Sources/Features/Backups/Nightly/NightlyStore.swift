@@ -43,7 +43,7 @@ extension NightlyStore {
     }
 }
 
-extension Configuration.Backup {
+extension BackupSettings {
     /// Where backups go; nil if there is no nightly backup.
     var place: NightlyRequest.Place? { .init(rawValue: destination.rawValue) }
 

@@ -1,7 +1,9 @@
-/// A request about the recovery key. A backup itself is too large for a reply, and goes through ``BackupFileRequest``.
-public struct BackupRequest: Codable, Hashable, Sendable {
+internal import ControlAPI
+
+/// A request about the recovery key. A backup itself is too large for a reply, and goes through `BackupFileRequest`.
+struct BackupRequest: Codable, Hashable, Sendable {
     /// What to do.
-    public enum Action: String, Codable, Hashable, Sendable {
+    enum Action: String, Codable, Hashable, Sendable {
         /// Says whether there is a key and whether it is saved. Changes nothing, and gives no secret away.
         case keyStatus = "key_status"
         /// Returns the key, and makes one if there is none.
@@ -13,32 +15,29 @@ public struct BackupRequest: Codable, Hashable, Sendable {
     }
 
     /// How long a client should wait, because a change waits for all nodes.
-    public static let timeout = Duration.seconds(60)
+    static let timeout = Duration.seconds(60)
 
     /// What to do.
-    public var action: Action
+    var action: Action
     /// For `replaceKey` and `confirmKey`: the request is refused unless the cluster's key has this fingerprint.
-    public var fingerprint: String?
+    var fingerprint: String?
 
     /// Creates a request.
-    public init(_ action: Action, fingerprint: String? = nil) {
+    init(_ action: Action, fingerprint: String? = nil) {
         (self.action, self.fingerprint) = (action, fingerprint)
     }
 }
 
 /// The state of the recovery key.
-public struct RecoveryKeyReport: Codable, Hashable, Sendable {
+struct RecoveryKeyReport: Codable, Hashable, Sendable {
     /// Eight hexadecimal digits that identify the key; nil if the cluster has none.
-    public var fingerprint: String?
+    var fingerprint: String?
     /// Whether the owner has confirmed that the key is saved.
-    public var isSaved: Bool
+    var isSaved: Bool
     /// The secret itself, if it was asked for.
-    public var key: String?
+    var key: String?
     /// The text for a key file, with the secret, if it was asked for.
-    public var fileText: String?
-
-    /// Creates a report without the secret.
-    public init(fingerprint: String?, isSaved: Bool) { (self.fingerprint, self.isSaved) = (fingerprint, isSaved) }
+    var fileText: String?
 
     enum CodingKeys: String, CodingKey {
         case fingerprint, key
@@ -48,50 +47,39 @@ public struct RecoveryKeyReport: Codable, Hashable, Sendable {
 }
 
 /// The first line of `bramble backup create` on the publish socket. The socket that takes the file is passed with it.
-public struct BackupFileRequest: Codable, Hashable, Sendable {
+struct BackupFileRequest: Codable, Hashable, Sendable {
     /// Always `create`.
-    public var backup = "create"
-
-    /// Creates the request.
-    public init() {}
+    var backup = "create"
 }
 
-/// The daemon's last line for a ``BackupFileRequest``.
-public struct BackupFileReply: Codable, Hashable, Sendable {
+/// The daemon's last line for a `BackupFileRequest`.
+struct BackupFileReply: Codable, Hashable, Sendable {
     /// What the complete backup has.
-    public var backup: CreatedBackupReport?
+    var backup: CreatedBackupReport?
     /// Why there is no backup, in full sentences.
-    public var error: String?
-
-    /// Creates a reply.
-    public init(backup: CreatedBackupReport? = nil, error: String? = nil) {
-        (self.backup, self.error) = (backup, error)
-    }
+    var error: String?
 }
 
 /// What a new backup has. Its texts aren't escaped for a terminal.
-public struct CreatedBackupReport: Codable, Hashable, Sendable {
+struct CreatedBackupReport: Codable, Hashable, Sendable {
     /// The size of the encrypted file.
-    public var bytes: UInt64
+    var bytes: UInt64
     /// The fingerprint of the key that opens it.
-    public var keyFingerprint: String
+    var keyFingerprint: String
     /// The number of sites.
-    public var sites = 0
+    var sites = 0
     /// The number of programs of apps and tunnels.
-    public var programs = 0
+    var programs = 0
     /// The number of distinct releases of sites and programs, with drafts.
-    public var releases = 0
+    var releases = 0
     /// The number of state folders that were copied completely.
-    public var stateFolders = 0
+    var stateFolders = 0
     /// The apps whose settings leave their state out.
-    public var optedOut: [String] = []
+    var optedOut: [String] = []
     /// What the backup lacks, in sentences.
-    public var missing: [String] = []
+    var missing: [String] = []
     /// What else the owner should know, in sentences.
-    public var warnings: [String] = []
-
-    /// Creates the report of an empty backup.
-    public init(bytes: UInt64, keyFingerprint: String) { (self.bytes, self.keyFingerprint) = (bytes, keyFingerprint) }
+    var warnings: [String] = []
 
     enum CodingKeys: String, CodingKey {
         case bytes, sites, programs, releases, missing, warnings
@@ -101,16 +89,17 @@ public struct CreatedBackupReport: Codable, Hashable, Sendable {
     }
 }
 
-// swift-format-ignore: AllPublicDeclarationsHaveDocumentation
 extension BackupRequest: ControlOperation {
-    public static let signature = Signature.nested("backup")
+    typealias Output = RecoveryKeyReport
 
-    public var permissions: [Permission] { [action == .keyStatus ? .group : .backups] }
+    static let signature = Signature.nested("backup", output: ["recoveryKey"])
+
+    var permissions: [Permission] { [action == .keyStatus ? .group : .backups] }
 }
 
 extension Permission {
     /// Who may have a backup or the recovery key.
-    public static let backups = daemonUser(otherwise: "A backup has all secrets, so this needs root. Use sudo.")
+    static let backups = daemonUser(otherwise: "A backup has all secrets, so this needs root. Use sudo.")
     /// Who may restore. A backup can add SSH keys and admin tokens.
-    public static let restores = root(otherwise: "Nothing was changed, because only root may restore. Use sudo.")
+    static let restores = root(otherwise: "Nothing was changed, because only root may restore. Use sudo.")
 }

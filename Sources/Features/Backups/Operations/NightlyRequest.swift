@@ -1,7 +1,9 @@
+internal import ControlAPI
+
 /// A request about the backups on the stick, in the folder or in the bucket. Any node can handle it.
-public struct NightlyRequest: Codable, Hashable, Sendable {
+struct NightlyRequest: Codable, Hashable, Sendable {
     /// What to do.
-    public enum Action: String, CaseIterable, Codable, Hashable, Sendable {
+    enum Action: String, CaseIterable, Codable, Hashable, Sendable {
         /// Asks for a backup now, and returns at once.
         case now
         /// Lists the backups at `place`, of all nodes.
@@ -16,24 +18,24 @@ public struct NightlyRequest: Codable, Hashable, Sendable {
         case result
 
         /// Whether one node sends it to another.
-        public var isBetweenNodes: Bool { ![.now, .list, .stage].contains(self) }
+        var isBetweenNodes: Bool { ![.now, .list, .stage].contains(self) }
     }
 
     /// Where backups can be.
-    public enum Place: String, CaseIterable, Codable, Hashable, Sendable { case stick, folder, bucket }
+    enum Place: String, CaseIterable, Codable, Hashable, Sendable { case stick, folder, bucket }
 
     /// What to do.
-    public var action: Action
+    var action: Action
     /// Where to look; nil for where backups go, and for the stick if there is no nightly backup.
-    public var place: Place?
+    var place: Place?
     /// For `stage`: a file's name; nil for the latest backup.
-    public var name: String?
+    var name: String?
     /// A random ID of one try.
-    public var run: UInt32?
+    var run: UInt32?
     /// For `stage`: the recovery key, which is a secret; nil for the cluster's own.
-    public var key: String?
+    var key: String?
     /// For `stage`: whether the restore must not lock the user out of the dashboard.
-    public var isFromDashboard: Bool?
+    var isFromDashboard: Bool?
 
     enum CodingKeys: String, CodingKey {
         case action, place, name, run, key
@@ -41,77 +43,70 @@ public struct NightlyRequest: Codable, Hashable, Sendable {
     }
 
     /// Creates a request.
-    public init(_ action: Action, place: Place? = nil, name: String? = nil, run: UInt32? = nil) {
+    init(_ action: Action, place: Place? = nil, name: String? = nil, run: UInt32? = nil) {
         (self.action, self.place, self.name, self.run) = (action, place, name, run)
     }
 }
 
 /// The backups at one place.
-public struct NightlyListing: Codable, Hashable, Sendable {
+struct NightlyListing: Codable, Hashable, Sendable {
     /// A backup file.
-    public struct File: Codable, Hashable, Sendable {
+    struct File: Codable, Hashable, Sendable {
         /// Its name, which has only letters, digits, dots, hyphens and underscores.
-        public var name: String
+        var name: String
         /// Its size.
-        public var bytes: UInt64
+        var bytes: UInt64
         /// The name of the node that has it; nil in a bucket.
-        public var node: String?
+        var node: String?
         /// The day on which it was made, as `2027-01-05`; nil if the name doesn't say.
-        public var date: String?
+        var date: String?
         /// The fingerprint of the recovery key that opens it; nil if the name doesn't say.
-        public var key: String?
-
-        /// Creates a file.
-        public init(name: String, bytes: UInt64, node: String?) {
-            (self.name, self.bytes, self.node) = (name, bytes, node)
-        }
+        var key: String?
 
         /// Whether a file with this name is listed: `bramble-….tar.age`.
-        public static func isValidName(_ name: String) -> Bool {
+        static func isValidName(_ name: String) -> Bool {
             name.hasPrefix("bramble-") && name.hasSuffix(".tar.age") && (17...116).contains(name.utf8.count)
                 && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) }
         }
     }
 
-    /// The place, in the words of ``NightlyStatus/destination``.
-    public var place: String
+    /// The place, in the words of `NightlyStatus.destination`.
+    var place: String
     /// The files, latest first.
-    public var files: [File] = []
+    var files: [File] = []
     /// A sentence for each node that couldn't look.
-    public var problems: [String] = []
-
-    /// Creates an empty listing.
-    public init(place: String) { self.place = place }
+    var problems: [String] = []
 }
 
-/// The result of a ``NightlyRequest``.
-public struct NightlyReply: Codable, Hashable, Sendable {
-    /// For `now`: the value that ``NightlyStatus/attempts`` has once that backup has ended.
-    public var attempt: UInt64?
+/// The result of a `NightlyRequest`.
+struct NightlyReply: Codable, Hashable, Sendable {
+    /// For `now`: the value that `NightlyStatus.attempts` has once that backup has ended.
+    var attempt: UInt64?
     /// For `list`, and for `listLocal` if the node has the stick or the folder.
-    public var listing: NightlyListing?
+    var listing: NightlyListing?
     /// For `listLocal`: why the node doesn't have it, as a clause.
-    public var absence: String?
+    var absence: String?
     /// For `start` and `result`: the ID of the backup that is running.
-    public var running: UInt32?
+    var running: UInt32?
     /// For `result`: the backup, if it is good.
-    public var backup: NightlyStatus.Backup?
+    var backup: NightlyStatus.Backup?
     /// For `result`: why it has failed, in full sentences.
-    public var problem: String?
-
-    /// Creates a reply.
-    public init(
-        attempt: UInt64? = nil, listing: NightlyListing? = nil, absence: String? = nil,
-        running: UInt32? = nil, backup: NightlyStatus.Backup? = nil, problem: String? = nil
-    ) {
-        (self.attempt, self.listing, self.absence) = (attempt, listing, absence)
-        (self.running, self.backup, self.problem) = (running, backup, problem)
-    }
+    var problem: String?
 }
 
-// swift-format-ignore: AllPublicDeclarationsHaveDocumentation
 extension NightlyRequest: ControlOperation {
-    public static let signature = Signature.nested("nightly")
+    struct Output: Codable, Hashable {
+        var nightly: NightlyReply?
+        /// For `stage`.
+        var restore: RestoreReport?
+    }
 
-    public var permissions: [Permission] { [action.isBetweenNodes ? .peers : .backups] }
+    static let signature = Signature.nested("nightly")
+
+    var permissions: [Permission] { [action.isBetweenNodes ? .peers : .backups] }
+}
+
+extension ControlReply {
+    /// A peer's result of a `NightlyRequest`.
+    var nightly: NightlyReply? { NightlyRequest.output(of: self)?.nightly }
 }

@@ -14,7 +14,8 @@ internal import Wire
 /// Installs the restored state that is meant for this node, and removes its release once all of it has arrived. It
 /// runs on every node, and is idle while there is no `RestoredState`.
 struct AppStateInstaller: Sendable {
-    let context: JobContext
+    let context: any FeatureContext
+    let recorder: CardStateRecorder
 
     private static let pollInterval = Duration.milliseconds(500)
     /// How long a claim has to stand. Of two nodes that claim one state at once, one loses in that time.
@@ -28,7 +29,7 @@ struct AppStateInstaller: Sendable {
         let hasStates = LatestValue(false)
         await withDiscardingTaskGroup { group in
             group.addTask {
-                await context.daemonState.recordFeed.observe { hasStates.publish(!$0.restoredStates.isEmpty) }
+                await context.changes.observeRecords { hasStates.publish(!$0.restoredStates.isEmpty) }
             }
             await hasStates.run(forEach: { $0 ? true : nil }) { _ in await poll() }
         }
@@ -39,7 +40,7 @@ struct AppStateInstaller: Sendable {
         var failed: RestoredState?
         repeat {
             // A node that was off must first learn whether its state was given to another one.
-            guard let node = context.daemonState.snapshot.node, node.hasCurrentSettings, !node.hasUnsyncedPeers else {
+            guard let node = context.node.view.node, node.hasCurrentSettings, !node.hasUnsyncedPeers else {
                 continue
             }
             let (states, me) = (node.records.restoredStates, node.session.node)
@@ -71,7 +72,7 @@ struct AppStateInstaller: Sendable {
     /// Writes a record unless someone has changed it meanwhile. Returns it as it is stored; nil if it wasn't written.
     @discardableResult
     private func replace(_ old: RestoredState, with new: RestoredState) async -> RestoredState? {
-        await context.mailbox.updateSite { site, now -> (RestoredState?, [SiteReplication.Action]) in
+        await context.changes.updateSite { site, now -> (RestoredState?, [SiteReplication.Action]) in
             guard site.records[old.key] == old else { return (nil, []) }
             let actions = site.updateRecords(at: now) { $0.write(new, to: new.key) }
             return (site.records[new.key], actions)
@@ -79,29 +80,28 @@ struct AppStateInstaller: Sendable {
     }
 
     private func removeRelease() {
-        context.mailbox.post(
-            .updateSite { site, now in
-                let states = site.records.restoredStates
-                guard states.allSatisfy(\.isInstalled), let host = AppSite.restoredState else { return [] }
-                let removal = site.removeSite(of: host, at: now) ?? []
-                return removal + site.updateRecords(at: now) { for state in states { $0.write(nil, to: state.key) } }
-            })
+        context.restoring.postSiteChange { site, now in
+            let states = site.records.restoredStates
+            guard states.allSatisfy(\.isInstalled), let host = AppSite.restoredState else { return [] }
+            let removal = site.removeSite(of: host, at: now) ?? []
+            return removal + site.updateRecords(at: now) { for state in states { $0.write(nil, to: state.key) } }
+        }
     }
 
     private func report(_ state: RestoredState) {
         let subject = "The apps' state of \(TerminalText.escape(state.name))"
         let text = state.problem.map { "\(subject) can't be restored here: \($0)." } ?? "\(subject) is restored here."
         context.logger.log(level: state.isInstalled ? .notice : .error, "\(text)")
-        context.daemonState.events.record(.backup, text, level: state.isInstalled ? .info : .warning)
+        context.events.record(.backup, text, level: state.isInstalled ? .info : .warning)
     }
 
     /// Returns why it failed.
     private func install(_ state: RestoredState, from release: ReleaseID) async -> String? {
         if let problem = await stage(state, from: release) { return problem }
-        let (helper, recorder) = (StorageHelper(), context.backups.states.recorder)
+        let helper = StorageHelper()
         do {
             for app in state.apps {
-                let pause = await context.apps.pause(app, lockTimeout: Self.lockTimeout)
+                let pause = await context.appState.pause(app, lockTimeout: Self.lockTimeout)
                 defer { pause?.end() }
                 try await recorder.changeFolder(of: app) { try helper.commitState(of: app) }
                 await pause?.waitForRestart()
@@ -113,7 +113,7 @@ struct AppStateInstaller: Sendable {
             return TerminalText.escape("\(error)")
         }
         // If the old card comes back, it writes its record again.
-        let members = context.daemonState.snapshot.node.map { StateChooser($0).nodes } ?? []
+        let members = context.node.view.node.map { StateChooser($0).nodes } ?? []
         let ids = state.losses + (members.contains { $0.id == state.source && $0.isPresent } ? [] : [state.source])
         recorder.update { for id in ids { $0.remove(state.apps, from: id) } }
         return nil
@@ -121,7 +121,7 @@ struct AppStateInstaller: Sendable {
 
     /// Unpacks the folders next to those in use. Returns why it failed.
     private func stage(_ state: RestoredState, from release: ReleaseID) async -> String? {
-        let (store, helper) = (context.releaseManager.store, StorageHelper())
+        let (store, helper) = (context.sites.store, StorageHelper())
         do {
             return try await BlockingThread.run(name: "bramble-restore", keepsCapabilities: true) { () -> String? in
                 do {

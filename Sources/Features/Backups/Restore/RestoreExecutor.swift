@@ -1,9 +1,7 @@
 internal import Backups
 internal import ClusterState
 internal import ControlAPI
-internal import Deploying
 internal import FeatureKit
-internal import HomeLink
 internal import Homes
 internal import JobCoordination
 internal import LinuxPlatform
@@ -16,18 +14,22 @@ internal import Wire
 /// Carries out a `RestorePlan`, through the same mechanisms as the owner's commands.
 ///
 /// The settings go first, so that private pages fail closed. Programs go last, so that an app starts with its state.
-/// A blank cluster gets its sources after that, so that no new commit is published before the restored releases.
+/// A blank cluster gets the settings that publish by themselves after that, so that they can't precede the releases.
 struct RestoreExecutor {
     private let plan: RestorePlan
-    private let context: JobContext
+    private let context: any FeatureContext
+    private let recorder: CardStateRecorder
     private let reportStep: @Sendable (String) -> Void
     private var journal: RestoreJournal
 
     /// How long a step waits for the nodes, on top of the time for the transfer.
     private static let timeout = Duration.seconds(60)
 
-    init(_ plan: RestorePlan, context: JobContext, reportStep: @escaping @Sendable (String) -> Void) {
-        (self.plan, self.context, self.reportStep) = (plan, context, reportStep)
+    init(
+        _ plan: RestorePlan, context: any FeatureContext, recorder: CardStateRecorder,
+        reportStep: @escaping @Sendable (String) -> Void
+    ) {
+        (self.plan, self.context, self.recorder, self.reportStep) = (plan, context, recorder, reportStep)
         journal = RestoreJournal(
             isBlank: plan.isBlank,
             addsPrivatePages: !plan.node.settings.isDamaged
@@ -38,27 +40,28 @@ struct RestoreExecutor {
 
     mutating func run() async throws(RestoreFailure) -> RestoreResult {
         try await prepare()
-        let sourceEdits = plan.isBlank ? plan.edits.filter(\.key.isSource) : []
+        let publisherEdits = plan.isBlank ? plan.edits.filter { $0.key.publisherName != nil } : []
         // If this change is refused, nothing has changed.
-        try await restoreSettings(plan.edits.filter { !sourceEdits.contains($0) }, "settings")
+        try await restoreSettings(plan.edits.filter { !publisherEdits.contains($0) }, "settings")
         do throws(RestoreFailure) {
             try await updateSite { site, now in ((), site.updateRecords(at: now) { $0.markRestored() }) }
             restorePins()
             try await restoreCredentials()
             for site in plan.saved.sites where !site.isProgram { try await restore(site) }
-            guard await context.daemonState.recovery?.giveUp() != false else {
+            guard await context.restoring.giveUpLostRecords() else {
                 throw RestoreFailure(message: "This node can't write to its card.")
             }
             try await restoreState()
             for site in plan.saved.sites where site.isProgram { try await restore(site) }
             if let links = plan.links { try await updateSite { ((), links.storeReceipts(in: &$0, at: $1)) } }
-            if plan.isBlank { try await restoreSourceStates() }
-            try await restoreSettings(sourceEdits, "sources")
+            if plan.isBlank { try await restoreJobStates() }
+            try await restoreSettings(
+                publisherEdits, HumanFormat.list(SettingDefinition.all.compactMap(\.publisherName)))
         } catch {
             throw journal.explain(error)
         }
         await waitForOtherNodes()
-        if let failure = Acknowledgement(await context.mailbox.confirmStorage()).failure {
+        if let failure = await context.restoring.confirmStorage() {
             throw journal.explain(RestoreFailure(message: failure))
         }
         var result = journal.result
@@ -87,13 +90,13 @@ struct RestoreExecutor {
     private func restorePins() {
         guard plan.isBlank || plan.node.hasLostRecords else { return }
         let (saved, states) = (CardRecords(plan.saved.records), plan.saved.states)
-        context.backups.states.recorder.update { $0.restore(saved, except: states) }
+        recorder.update { $0.restore(saved, except: states) }
     }
 
-    /// A source must know its last commit before it starts, or it would deploy that over the restored release. The
-    /// states of other jobs describe buckets and sticks, which may have changed since.
-    private func restoreSourceStates() async throws(RestoreFailure) {
-        let states = plan.saved.records.values(of: JobState.self).filter { $0.key.id.hasPrefix("source") }
+    private func restoreJobStates() async throws(RestoreFailure) {
+        let states = plan.saved.records.values(of: JobState.self).filter { key, _ in
+            context.jobs.contains { $0.restoresState(under: key.id) }
+        }
         guard !states.isEmpty else { return }
         try await updateSite { site, now in
             ((), site.updateRecords(at: now) { for (key, state) in states { $0.write(state, to: key) } })
@@ -110,12 +113,11 @@ struct RestoreExecutor {
         guard case .applied(let number, _) = outcome else {
             throw RestoreFailure(message: "The \(name) aren't restored. \(outcome.problem ?? "")")
         }
-        let history = SettingsHistory(await context.settings.store.shared)
-        guard let change = history.changes.first(where: { $0.stamp.number == number }) else { return }
-        journal.done.append("The \(name) are restored, as change \(history.id(of: change.stamp)).")
+        guard let id = await context.restoring.idOfChange(number) else { return }
+        journal.done.append("The \(name) are restored, as change \(id).")
         // The values before this change lack the protections that were lost.
         guard !isDamaged else { return }
-        journal.settingsUndo.append("bramble config undo \(history.id(of: change.stamp))")
+        journal.settingsUndo.append("bramble config undo \(id)")
     }
 
     private mutating func restoreCredentials() async throws(RestoreFailure) {
@@ -137,10 +139,10 @@ struct RestoreExecutor {
     private mutating func restore(_ site: SavedSite) async throws(RestoreFailure) {
         reportStep("restoring \(site.displayName)")
         let isNew = try await updateSite { replication, _ in (site.isNew(in: replication), []) }
-        let before = context.daemonState.snapshot.node?.site.currentEdition(of: site.host)
+        let before = context.node.view.node?.site.currentEdition(of: site.host)
         do throws(StoreError) {
             if let release = site.current, release.edition.release != before?.release {
-                let local = context.daemonState.snapshot.site?.release
+                let local = context.restoring.servedRelease
                 try await store([release], staging: site.host == nil)
                 let undo = Self.undo(of: site, before: before, local: plan.node.site.hasOwnLocalSite ? local : nil)
                 journal.releaseUndo += undo
@@ -167,7 +169,7 @@ struct RestoreExecutor {
     }
 
     private static func failure(of part: String, _ error: any Error) -> RestoreFailure {
-        RestoreFailure(message: "This node can't store \(part): \(StatusBuilder.withPeriod("\(error)"))")
+        RestoreFailure(message: "This node can't store \(part): \("\(error)".escapedWithPeriod)")
     }
 
     private static func undo(of site: SavedSite, before: Edition?, local: String?) -> [String] {
@@ -183,9 +185,9 @@ struct RestoreExecutor {
         let manifest: Manifest
         do {
             let made = try plan.saved.manifest(of: states)
-            context.releaseManager.pin(made.id)
-            _ = try await DiskThreads.run { [context] () throws(StoreError) in
-                try context.releaseManager.store.save(made)
+            context.restoring.pin(made.id)
+            _ = try await context.restoring.onDiskThread { [context] () throws(StoreError) in
+                try context.sites.store.save(made)
             }
             manifest = made
         } catch {
@@ -221,7 +223,7 @@ struct RestoreExecutor {
                 $0.isInstalled || $0.problem != nil || $0.target.map(present.contains) != true
             }
         }
-        let node = context.daemonState.snapshot.node ?? plan.node
+        let node = context.node.view.node ?? plan.node
         let (open, chooser) = (node.records.restoredStates.filter { !$0.isInstalled }, StateChooser(node))
         for state in states.filter({ state in !open.contains { $0.source == state.source } }).map(chooser.report) {
             journal.done.append("The apps' state of \(state.from) is on \(state.to ?? "a new node").")
@@ -246,13 +248,13 @@ struct RestoreExecutor {
 
     /// Saves the manifests of releases, and protects them from garbage collection until they are listed.
     private func store(_ releases: [PublishedRelease], staging: Bool = false) async throws(StoreError) {
-        let (manager, objects) = (context.releaseManager, plan.saved.objects)
+        let (restoring, store, objects) = (context.restoring, context.sites.store, plan.saved.objects)
         for id in releases.map(\.edition.release) {
-            manager.pin(id)
-            try await DiskThreads.run { () throws(StoreError) in
+            restoring.pin(id)
+            try await restoring.onDiskThread { () throws(StoreError) in
                 guard let manifest = try objects.completeManifest(of: id) else { throw .releaseMissing(id) }
-                try manager.store.save(manifest)
-                if staging { try manager.stage(manifest) } else { manager.markRepaired(by: id) }
+                try store.save(manifest)
+                if staging { try restoring.stage(manifest) } else { restoring.markRepaired(by: id) }
             }
         }
     }
@@ -260,10 +262,10 @@ struct RestoreExecutor {
     /// Polls the node's state. Returns nil on timeout or cancellation.
     private func wait(for transfer: Duration, until isDone: (NodeSnapshot) -> Bool) async -> NodeSnapshot? {
         // This makes the node thread publish its state, so that the first poll sees the last change.
-        _ = await context.daemonState.control.execute(GetStatus(), as: .root)
+        _ = await context.operations.execute(GetStatus(), as: .root)
         let deadline = ContinuousClock.now + Self.timeout + transfer
         while await sleepUnlessCancelled(.milliseconds(100)), ContinuousClock.now < deadline {
-            if let node = context.daemonState.snapshot.node, isDone(node) { return node }
+            if let node = context.node.view.node, isDone(node) { return node }
         }
         return nil
     }
@@ -271,13 +273,13 @@ struct RestoreExecutor {
     private func apply(_ change: @escaping @Sendable (inout SiteReplication, Instant) -> [SiteReplication.Action]) async
         -> Bool
     {
-        await context.mailbox.updateSite { ((), change(&$0, $1)) } != nil
+        await context.changes.updateSite { ((), change(&$0, $1)) } != nil
     }
 
     private func updateSite<Value: Sendable>(
         _ body: @escaping @Sendable (inout SiteReplication, Instant) -> (Value, [SiteReplication.Action])
     ) async throws(RestoreFailure) -> Value {
-        guard !Task.isCancelled, let value = await context.mailbox.updateSite(body) else {
+        guard !Task.isCancelled, let value = await context.changes.updateSite(body) else {
             throw RestoreFailure(message: "This node has stopped.")
         }
         return value

@@ -1,5 +1,6 @@
 internal import Archives
 internal import Backups
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Releases
 internal import Settings
@@ -34,7 +35,7 @@ struct RestoreFailure: Error, Hashable, Sendable, CustomStringConvertible {
         case let error as BackupError: self.init(Self.kind(of: error), "\(error)")
         case let error as ArchiveError: self = Self.failure(error)
         case StoreError.noSpace: self = .noSpace(needed: nil)
-        default: self.init(.refused, "On this node, \(StatusBuilder.withPeriod("\(error)"))")
+        default: self.init(.refused, "On this node, \("\(error)".escapedWithPeriod)")
         }
     }
 
@@ -71,7 +72,7 @@ struct RestoreFailure: Error, Hashable, Sendable, CustomStringConvertible {
             RestoreFailure(.refused, "Unpacking this file needs too much memory. Use a tar without compression.")
         case .unreadable(let code):
             RestoreFailure(
-                .refused, "\(StatusBuilder.sentence("\(SystemError(operation: "read the file", code: code))"))")
+                .refused, "\(SystemError(operation: "read the file", code: code))".asSentence)
         case .importFailed: RestoreFailure(.refused, "The upload was interrupted.")
         }
     }

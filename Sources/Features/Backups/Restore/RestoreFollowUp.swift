@@ -9,7 +9,7 @@ internal import Wire
 
 /// The commands for what waits after a restore. They only use what all nodes have, so they work on any node.
 struct RestoreFollowUp {
-    let context: JobContext
+    let context: any FeatureContext
     let node: NodeSnapshot
 
     /// Returns what waits, with the settings that the confirmation would change.
@@ -41,13 +41,13 @@ struct RestoreFollowUp {
             let editor = SettingsEditor(file: settings.file, oldestFirst: settings.store.orderedValues)
             edits = SettingsRestore.droppingInvalid(additions.keepingEdits, in: editor, notes: &notes)
         }
-        for job in context.daemonState.snapshot.jobs { await job.willRestore(edits) }
+        for job in context.jobs { await job.willRestore(edits) }
         try await submit(edits)
         if let identity = held.leaseIdentity.flatMap(LANIdentity.init(seed:)) {
-            context.mailbox.post(.adoptLeaseIdentity(identity))
+            context.restoring.adoptLeaseIdentity(identity)
         }
         let topics = HumanFormat.list(SettingsRestore.topics(of: held))
-        context.daemonState.events.record(.backup, "The restore of \(topics) was confirmed.")
+        context.events.record(.backup, "The restore of \(topics) was confirmed.", level: .info)
         return (["The restore of \(topics) is confirmed."] + notes).joined(separator: " ")
             + (held.leaseIdentity == nil ? "" : " The cluster now asks your router for its former address.")
     }
@@ -80,11 +80,11 @@ struct RestoreFollowUp {
                     ? "The apps' state of \(state.name) from the backup is dropped."
                     : RestoreReporting.warning(chooser.report(state)))
         }
-        let isWritten = await context.records.update(
+        let isWritten = await context.node.update(
             { [writes] replica in for (key, state) in writes { replica.write(state, to: key) } },
             until: { $0.restoredStates != states })
         guard isWritten else { throw RestoreFailure(.refused, "This node is busy or stopping. Use another one.") }
-        await context.records.waitForPeers()
+        await context.node.waitForPeers()
         return sentences.joined(separator: " ")
     }
 
@@ -98,7 +98,6 @@ struct RestoreFollowUp {
 
     private func submit(_ edits: [SettingEdit]) async throws(RestoreFailure) {
         let all = edits + [SettingEdit(HeldSettings.key, to: nil)]
-        let outcome = await context.settings.submit(SettingsProposal(all, source: .command, time: SettingsProposal.now))
-        if let problem = outcome.problem { throw RestoreFailure(message: problem) }
+        if let problem = await context.settings.commit(all) { throw RestoreFailure(message: problem) }
     }
 }

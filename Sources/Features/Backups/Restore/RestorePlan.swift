@@ -38,10 +38,12 @@ struct RestorePlan: Sendable {
     let states: [RestoredState]
     /// The apps' state that stays out, because only other state is missing.
     let skippedStates: [RestoredState]
+    /// The releases that go live with closed pages.
+    private(set) var closedReleases: [ClosedPagesReport] = []
 
     init(
         _ saved: SavedCluster, options: RestoreOptions, isFromDashboard: Bool, node: NodeSnapshot,
-        file: Configuration.LoadResult, store: SettingsStore, stored: [ReleaseID] = []
+        file: Configuration.LoadResult, store: SettingsStore, stored: [ReleaseID], restoring: any RestoreAccess
     ) throws(RestoreFailure) {
         let values = store.values
         let isLinked = StoredHomes(values).linked?.others.isEmpty == false
@@ -85,6 +87,10 @@ struct RestorePlan: Sendable {
             hasAppliedNames: settings.appliesHeldNames, removesAdded: !(options.keepAdded ?? !isBlank))
         let selection = try StateSelection(saved, stated: options.nodes ?? [:], node: node, isBlank: isBlank)
         (states, skippedStates) = (selection.states, selection.skipped)
+        let restored = values.applying(edits)
+        closedReleases = saved.sites.compactMap { site in
+            site.current.flatMap { restoring.closedPages(of: $0.edition.release, site.host, in: restored, at: node) }
+        }
         try checkSites()
     }
 
@@ -94,19 +100,11 @@ struct RestorePlan: Sendable {
             + (held.value == values[HeldSettings.key] ? [] : [SettingEdit(HeldSettings.key, to: held.value)])
     }
 
-    /// The releases that go live with closed pages.
-    var closedReleases: [ClosedRelease] {
-        let restored = values.applying(edits)
-        return saved.sites.compactMap { site in
-            site.current.flatMap { ClosedRelease.find($0.edition.release, of: site.host, in: restored) }
-        }
-    }
-
     /// Returns the release that the cluster serves for a site.
     func current(of host: HostName?) -> Edition? { node.site.currentEdition(of: host) }
 
     private func checkSites() throws(RestoreFailure) {
-        if let reason = closedReleases.compactMap({ $0.refusal(at: node) }).first {
+        if let reason = closedReleases.compactMap(\.refusal).first {
             throw RestoreFailure(.refused, "The backup isn't restored, and \(reason).")
         }
         let hosts = Set(saved.sites.compactMap(\.host))

@@ -1,7 +1,6 @@
 internal import Backups
 internal import ClusterState
 internal import FeatureKit
-internal import HomeLink
 internal import LinuxPlatform
 internal import Logging
 internal import Releases
@@ -21,14 +20,14 @@ final class RestoreStage: Sendable {
         let isFromDashboard: Bool
     }
 
-    private let context: JobContext
+    private let context: any FeatureContext
     /// `isBusy` is true while a file is read or restored.
     private let state = Mutex((file: File?.none, isBusy: false))
     private let stagedID = LatestValue<String?>(nil)
 
     private static let lifetime = Duration.seconds(3600)
 
-    init(_ context: JobContext) { self.context = context }
+    init(_ context: any FeatureContext) { self.context = context }
 
     /// Discards each file that nobody restores in time. Runs until the task is cancelled.
     func run() async {
@@ -61,7 +60,7 @@ final class RestoreStage: Sendable {
 
     /// Stages a backup or the tar of a data folder, and returns its ID. An empty `key` tries the cluster's own.
     func stage(_ input: RestoreInput, key: String, isFromDashboard: Bool) async throws(RestoreFailure) -> String {
-        if let rule = context.daemonState.homeLinks.followerRule {
+        if let rule = context.homes.followerRule {
             throw RestoreFailure(.refused, rule.publishRefusal.prefix(1).uppercased() + rule.publishRefusal.dropFirst())
         }
         let hadFile = try state.withLock { state throws(RestoreFailure) in
@@ -71,7 +70,7 @@ final class RestoreStage: Sendable {
         }
         if hadFile { await removeFile() }
         do {
-            let (store, values) = (context.releaseManager.store, await context.settings.store.values)
+            let (store, values) = (context.sites.store, await context.settings.store.values)
             let cluster = try await BlockingThread.run(name: "bramble-restore") {
                 try await input.read(into: ObjectStager(store), of: store) { try Self.recoveryKey(key, values: values) }
             }
@@ -92,8 +91,8 @@ final class RestoreStage: Sendable {
     private func removeFile() async {
         state.withLock { $0.file.take() }?.cluster.objects.release()
         stagedID.publish(nil)
-        guard !context.releaseManager.hasRunningDownloads else { return }
-        _ = try? await DiskThreads.run { [store = context.releaseManager.store] () throws(StoreError) in
+        guard !context.restoring.hasRunningDownloads else { return }
+        _ = try? await context.restoring.onDiskThread { [store = context.sites.store] () throws(StoreError) in
             try store.removeUnreferencedIfIdle(keeping: try store.releases)
         }
     }

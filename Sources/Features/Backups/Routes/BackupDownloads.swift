@@ -1,4 +1,5 @@
 internal import ControlAPI
+internal import Dashboard
 internal import Synchronization
 internal import Wire
 

@@ -1,4 +1,5 @@
 internal import ControlAPI
+internal import Dashboard
 
 /// The nightly backup. `[backup]` has its settings, and the status has its state.
 enum NightlyRoutes {

@@ -1,11 +1,6 @@
 internal import ControlAPI
-
-/// Takes the file of a restore, which doesn't fit into a request.
-public protocol RestoreReceiver: Sendable {
-    /// Reads and verifies a file, and returns the ID of the staged file. A refusal is an ``APIError``.
-    /// - Parameter key: The recovery key; empty if there is none.
-    func receive(key: String, body: Upload.BodyReader) async throws -> String
-}
+internal import Dashboard
+internal import FeatureKit
 
 /// Restoring a backup. The staged file is on the node that got it.
 enum RestoreRoutes {
@@ -13,19 +8,28 @@ enum RestoreRoutes {
     static let keyHeader = "Bramble-Recovery-Key"
     private static let pollInterval = Duration.milliseconds(200)
 
-    static let all: [Route] = [
+    /// Only the card limits a backup.
+    private static let maxBytes = 1 << 48
+
+    static func upload(to stage: RestoreStage) -> Route {
         Route.upload(
             .post, "/api/restore", scope: .admin,
             summary: "Verifies a backup, with its key in the header \(keyHeader), and returns what restoring it would "
                 + "do. Nothing changes yet.",
             returns: RestorePreview.self
         ) { call in
-            guard let receiver = call.backend.restores else { throw APIError.unavailable("This node can't restore.") }
-            let id = try await receiver.receive(key: call.header(keyHeader) ?? "") { limit, consume in
-                try await call.readBody(limit: limit, consume)
+            guard let pipe = try? ThreadPipe() else {
+                throw APIError.unavailable("This node isn't ready. Try again in a few seconds.")
             }
-            return try await preview(id, RestoreOptions(), call)
-        },
+            async let staged = read(pipe, into: stage, key: call.header(keyHeader) ?? "")
+            // The body is read to its end even after a failure, because a browser doesn't see an earlier response.
+            try await call.readBody(limit: maxBytes) { try await pipe.send($0) }
+            pipe.finishSending()
+            return try await preview(staged, RestoreOptions(), call)
+        }
+    }
+
+    static let steps: [Route] = [
         Route(
             .post, "/api/restore/{id}/preview", scope: .admin,
             summary: "Returns what restoring the verified file would do with these options.", body: RestoreOptions.self,
@@ -38,7 +42,7 @@ enum RestoreRoutes {
         Route(
             .delete, "/api/restore/{id}", scope: .admin, summary: "Deletes the verified file.",
             returns: ActionResult.self
-        ) { call in ActionResult(try await call.send(RestoreRequest(.discard, id: call.required("id")))) },
+        ) { call in ActionResult(try await call.send(RestoreRequest(.discard, id: call.required("id"))).reply) },
         Route(
             .get, "/api/restore-confirmation", scope: .admin,
             summary: "Returns what waits after a restore, with the settings that the confirmation would change.",
@@ -51,22 +55,33 @@ enum RestoreRoutes {
             returns: ActionResult.self
         ) { call in
             let options = RestoreOptions(keepAdded: call.string("keep_added").flatMap { Bool($0) })
-            return ActionResult(try await call.send(RestoreRequest(.confirm, options: options)))
+            return ActionResult(try await call.send(RestoreRequest(.confirm, options: options)).reply)
         },
         Route(
             .delete, "/api/restore-confirmation", scope: .admin,
             summary: "Drops what waits for the confirmation after a restore.", returns: ActionResult.self
-        ) { call in ActionResult(try await call.send(RestoreRequest(.cancel))) },
+        ) { call in ActionResult(try await call.send(RestoreRequest(.cancel)).reply) },
         Route(
             .post, "/api/restore-state", scope: .admin,
             summary: "Gives the apps' state that waits after a restore to the nodes in \"nodes\".",
             body: RestoreOptions.self, returns: ActionResult.self
-        ) { call, options in ActionResult(try await call.send(RestoreRequest(.assign, options: options))) },
+        ) { call, options in ActionResult(try await call.send(RestoreRequest(.assign, options: options)).reply) },
     ]
 
     /// Returns the preview of a staged file.
     static func preview(_ id: String, _ options: RestoreOptions, _ call: Call) async throws -> RestorePreview {
         try await call.send(RestoreRequest(.preview, id: id, options: options), for: \.restore?.preview)
+    }
+
+    private static func read(_ pipe: ThreadPipe, into stage: RestoreStage, key: String) async throws -> String {
+        defer { pipe.closeThreadEnd() }
+        do throws(RestoreFailure) {
+            return try await stage.stage(
+                RestoreInput(descriptor: pipe.descriptor) { true }, key: key, isFromDashboard: true)
+        } catch {
+            let status = error.kind == .refused ? 409 : error.kind == .noSpace ? 507 : 422
+            throw APIError(status: status, code: error.kind.rawValue, message: error.description)
+        }
     }
 
     /// The restore goes on if the client disconnects.

@@ -1,59 +1,64 @@
-extension Configuration {
-    /// The `[backup]` section: the nightly backup.
-    public struct Backup: Hashable, Sendable {
-        /// Where backups go.
-        public enum Destination: String, CaseIterable, Sendable {
-            /// There is no nightly backup.
-            case off
-            /// A USB stick in one of the nodes.
-            case stick
-            /// `folder`, on one of the nodes that have it.
-            case folder
-            /// `bucket`.
-            case bucket
+internal import Settings
+
+/// The `[backup]` section: the nightly backup.
+struct BackupSettings: Hashable, Sendable {
+    /// Where backups go.
+    enum Destination: String, CaseIterable, Sendable {
+        /// There is no nightly backup.
+        case off
+        /// A USB stick in one of the nodes.
+        case stick
+        /// `folder`, on one of the nodes that have it.
+        case folder
+        /// `bucket`.
+        case bucket
+    }
+
+    /// The max size of the folder's path, in bytes.
+    static let maxFolderSize = 256
+
+    /// Where backups go.
+    var destination = Destination.off
+    /// An absolute path; empty for none.
+    var folder = ""
+    /// The bucket.
+    var bucket = Configuration.Bucket()
+    /// When the backup starts, in minutes since local midnight.
+    var minuteOfDay = 180
+    /// For how many days a backup is kept.
+    var daily = 7
+    /// For how many weeks a backup is kept.
+    var weekly = 4
+
+    /// The keys that a destination needs, and that aren't set.
+    func missingKeys(for destination: Destination) -> [String] {
+        switch destination {
+        case .off, .stick: []
+        case .folder: folder.isEmpty ? ["folder"] : []
+        case .bucket: bucket.problems(needsKey: true).map(\.0)
         }
+    }
 
-        /// The max size of the folder's path, in bytes.
-        public static let maxFolderSize = 256
-
-        /// Where backups go.
-        public var destination = Destination.off
-        /// An absolute path; empty for none.
-        public var folder = ""
-        /// The bucket.
-        public var bucket = Bucket()
-        /// When the backup starts, in minutes since local midnight.
-        public var minuteOfDay = 180
-        /// For how many days a backup is kept.
-        public var daily = 7
-        /// For how many weeks a backup is kept.
-        public var weekly = 4
-
-        /// Creates the default settings.
-        public init() {}
-
-        /// The keys that a destination needs, and that aren't set.
-        public func missingKeys(for destination: Destination) -> [String] {
-            switch destination {
-            case .off, .stick: []
-            case .folder: folder.isEmpty ? ["folder"] : []
-            case .bucket: bucket.problems(needsKey: true).map(\.0)
-            }
-        }
-
-        /// Names a destination in messages: `the USB stick`, `the folder /mnt/nas`, `s3://backups/`.
-        public func displayName(of destination: Destination) -> String {
-            switch destination {
-            case .off, .stick: "the USB stick"
-            case .folder: "the folder \(TerminalText.escape(folder))"
-            case .bucket: TerminalText.escape(bucket.displayName)
-            }
+    /// Names a destination in messages: `the USB stick`, `the folder /mnt/nas`, `s3://backups/`.
+    func displayName(of destination: Destination) -> String {
+        switch destination {
+        case .off, .stick: "the USB stick"
+        case .folder: "the folder \(TerminalText.escape(folder))"
+        case .bucket: TerminalText.escape(bucket.displayName)
         }
     }
 }
 
+extension Configuration {
+    /// `[backup]`
+    var backup: BackupSettings {
+        get { self[feature: "backup", default: BackupSettings()] }
+        set { self[feature: "backup", default: BackupSettings()] = newValue }
+    }
+}
+
 /// Parsing and validation.
-extension Configuration.Backup {
+extension BackupSettings {
     /// The storage helper checks the same for the real path.
     static func parseFolder(_ node: TOMLNode) throws(SettingProblem) -> String {
         let text = try SettingParser.string(node)

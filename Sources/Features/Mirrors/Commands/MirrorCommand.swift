@@ -1,4 +1,5 @@
 internal import ArgumentParser
+internal import BackupRestore
 internal import ControlAPI
 internal import Glibc
 internal import OperatorTools
@@ -140,7 +141,7 @@ struct MirrorCommand: ParsableCommand, SecretPromptingCommand {
         func run() throws {
             let status = try options.daemon.client.requireStatus()
             try options.print(status[.mirrors] ?? []) { mirrors in
-                guard mirrors.isEmpty, status.restore?.waiting.contains(MirrorSettings.heldName) == true
+                guard mirrors.isEmpty, status.heldAfterRestore.contains(MirrorSettings.heldName)
                 else { return MirrorCommand.text(of: mirrors) }
                 return "The mirrors wait after a restore. `sudo bramble restore status` says what to do.\n"
             }

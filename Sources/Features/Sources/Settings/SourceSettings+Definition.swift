@@ -13,6 +13,7 @@ extension SourceSettings {
             + "these lines:\n`sudo bramble source add https://github.com/you/blog`.\n"
     )
     .onlyForRoot("A source's address decides who gets its token, so only root may change it.")
+    .publishingSites(as: "sources")
     .convertingPasted(convertPasted)
 
     /// Reads each `[[source]]`.

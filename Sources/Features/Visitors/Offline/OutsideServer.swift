@@ -22,11 +22,10 @@ struct OutsideServer: Hashable, Sendable {
 
     /// Returns the servers in the settings, each host once.
     static func all(_ configuration: Configuration, homes: [Home]) -> [Self] {
-        let (dns, backup) = (configuration.dns, configuration.backup)
+        let dns = configuration.dns
         var urls = homes.flatMap(\.addresses).map(\.description)
         if !configuration.https.names.isEmpty { urls.append(configuration.https.acmeDirectoryURL) }
         urls += Features.all.flatMap { $0.outsideServers(in: configuration) }
-        if backup.destination == .bucket { urls.append(backup.bucket.server) }
         var servers = urls.map { Self($0, defaultPort: $0.hasPrefix("ssh://") ? 22 : nil) }
         if dns.hasProvider {
             let server = dns.server.isEmpty ? defaultServer(of: dns.provider) : dns.server

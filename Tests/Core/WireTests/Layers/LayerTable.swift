@@ -47,6 +47,7 @@ struct Layer: Sendable {
         .feature("Maintenance", others: ["FoundationEssentials", "SystemPackage"]),
         .feature("Telemetry"),
         .feature("HomeLinking", folder: "Homes"),
+        .feature("BackupRestore", folder: "Backups", others: ["SystemPackage"]),
         Layer(
             name: "FeatureKit", folder: "Admin/FeatureKit", butNot: unmovedFeatures.subtracting(["Homes"]),
             others: ["ArgumentParser", "Glibc", "Logging", "Synchronization"]),

@@ -146,13 +146,10 @@ struct ConditionCollectorTests {
         #expect(AlertTargets(state.view).conditions.map(\.code) == [.alertDelivery])
     }
 
-    @Test func appsAndRestores() {
+    @Test func apps() {
         var app = AppStatus(name: "shop", routes: [], port: 1, upstreams: [])
         app.unconfiguredNodes = ["elm"]
         #expect(AppConditions(app: app).all.map(\.code) == [.appMissing])
-        let state = RestoredAppState(from: "oak", id: "", apps: [], bytes: 1, to: "elm", problem: "no")
-        let restore = RestoreStatus(waiting: ["DNS"], appState: [state])
-        #expect(RestoreReporting.conditions(restore).map(\.code) == [.restoreWaiting, .restoreFailed])
     }
 
     @Test func aWarningOfAnOlderDaemonCounts() {

@@ -113,7 +113,7 @@ struct PublishSocketServerTests {
                 Issue.record("the site was published")
                 return .rejected("")
             },
-            compare: { _, _ in }, backUp: { _ in }, restore: { _, _ in }, takeOver: { _, _ in false },
+            compare: { _, _ in }, takeOver: { _, _ in false },
             translator: { NetlifyImport(store: $1, host: $0) }, freeSpaceAdvice: { nil },
             logger: Logger(label: "test")
         ).run()

@@ -1,0 +1,46 @@
+internal import ClusterState
+internal import ControlAPI
+internal import FeatureKit
+internal import HomeLink
+internal import NodeCore
+internal import Publishing
+internal import Releases
+internal import Wire
+
+extension JobContext: RestoreAccess {
+    var servedRelease: String? { daemonState.snapshot.site?.release }
+    var hasRunningDownloads: Bool { releaseManager.hasRunningDownloads }
+
+    func onDiskThread<Value: Sendable>(_ work: @escaping @Sendable () throws(StoreError) -> Value)
+        async throws(StoreError) -> Value
+    {
+        try await DiskThreads.run(work)
+    }
+
+    func pin(_ release: ReleaseID) { releaseManager.pin(release) }
+
+    func stage(_ manifest: Manifest) throws(StoreError) { try releaseManager.stage(manifest) }
+
+    func markRepaired(by release: ReleaseID) { releaseManager.markRepaired(by: release) }
+
+    func postSiteChange(_ change: @escaping @Sendable (inout SiteReplication, Instant) -> [SiteReplication.Action]) {
+        mailbox.post(.updateSite(change))
+    }
+
+    func adoptLeaseIdentity(_ identity: LANIdentity) { mailbox.post(.adoptLeaseIdentity(identity)) }
+
+    func giveUpLostRecords() async -> Bool { await daemonState.recovery?.giveUp() != false }
+
+    func confirmStorage() async -> String? { Acknowledgement(await mailbox.confirmStorage()).failure }
+
+    func idOfChange(_ number: UInt64?) async -> String? {
+        let history = SettingsHistory(await settings.store.shared)
+        return history.changes.first { $0.stamp.number == number }.map { history.id(of: $0.stamp) }
+    }
+
+    func closedPages(of release: ReleaseID, _ host: HostName?, in values: SettingValues, at node: NodeSnapshot)
+        -> ClosedPagesReport?
+    {
+        ClosedRelease.find(release, of: host, in: values).map { ($0.note, $0.refusal(at: node)) }
+    }
+}
