@@ -107,6 +107,6 @@ final class VisitorJob: Job {
             context: context, names: context.sites.visitorNames(on: node), node: node, conditions: conditions)
         report[.addresses] =
             builder.lan(answering: answering) + builder.publicNames(working: node.records.names(for: Self.stateKey))
-            + builder.tunnels(report.tunnels ?? []) + builder.homes(context.homeLinks.linked)
+            + builder.tunnels(report.tunnels ?? []) + builder.homes(context.homes.linked)
     }
 }
