@@ -12,17 +12,14 @@ internal import Wire
 /// Only operations with the permission `peers` pass. A request has at most 64 KiB and a reply 2 MiB. A reply comes from
 /// the network, so escape its text before it reaches a terminal or the log.
 struct NodeRPC: Sendable {
-    /// How long to wait for each node by default.
-    static let defaultTimeout = PeerLimits.defaultTimeout
-    /// The maximum number of requests in flight for one broadcast.
-    static let maxConcurrentRequests = PeerLimits.maxConcurrentRequests
-
     let daemonState: DaemonState
 
     /// Sends a request to one member, which may be this node.
-    func send(_ request: any ControlOperation, to node: NodeID, timeout: Duration = defaultTimeout) async -> Result<
-        ControlReply, NodeRPCError
-    > {
+    func send(_ request: any ControlOperation, to node: NodeID, timeout: Duration = PeerLimits.defaultTimeout) async
+        -> Result<
+            ControlReply, NodeRPCError
+        >
+    {
         guard let member = daemonState.snapshot.node?.members.first(where: { $0.id == node }) else {
             return .failure(.down)
         }
@@ -32,20 +29,13 @@ struct NodeRPC: Sendable {
     /// Sends a request to all members that `isIncluded` accepts, this node too. Returns a response for each, in the
     /// order of the member list. Members that are known to be down cost no time.
     func broadcast(
-        _ request: any ControlOperation, timeout: Duration = defaultTimeout,
+        _ request: any ControlOperation, timeout: Duration = PeerLimits.defaultTimeout,
         where isIncluded: (Member) -> Bool = { _ in true }
     ) async -> [PeerResponse] {
         let members = daemonState.snapshot.node?.knownMembers.filter(isIncluded) ?? []
-        return await Self.map(members) {
+        return await members.concurrentMap(limit: PeerLimits.maxConcurrentRequests) {
             PeerResponse(member: $0, result: await send(request, to: $0, timeout: timeout))
         }
-    }
-
-    /// Transforms the elements concurrently, at most `maxConcurrentRequests` at a time, and keeps their order.
-    static func map<Element: Sendable, Value: Sendable>(
-        _ elements: [Element], _ transform: @escaping @Sendable (Element) async -> Value
-    ) async -> [Value] {
-        await elements.concurrentMap(limit: maxConcurrentRequests, transform)
     }
 
     /// Executes a peer's request. Returns the encoded reply; nil if the request is unknown or not allowed.

@@ -34,9 +34,6 @@ struct NodeEventTranslator: Sendable {
     /// The last known holder of each floating address.
     private var holders: [IPAddress: NodeID] = [:]
 
-    /// Creates a translator.
-    init() {}
-
     /// Translates an event of the node `own`. `newID` identifies it if nothing else does.
     mutating func translate(
         _ event: Event, own: NodeID, name: String, members: [Member], isLinkDown: Bool = false, newID: UInt64

@@ -19,9 +19,6 @@ struct TrafficBackups: Sendable {
     /// Ordered by `updatedAt`.
     private var backups: [Backup] = []
 
-    /// Creates an empty set of backups.
-    init() {}
-
     /// Returns the peer that keeps a node's backup: the next one by ID.
     static func keeper(for node: NodeID, among peers: [NodeID]) -> NodeID? {
         peers.filter { $0 > node }.min() ?? peers.filter { $0 < node }.min()
