@@ -1,4 +1,5 @@
 import ControlAPI
+import FeatureKit
 import Synchronization
 import Testing
 
@@ -22,7 +23,7 @@ struct NodeRPCTests {
     @Test("fifty nodes are asked a few at a time, and the replies keep their order")
     func concurrency() async {
         let counter = Counter()
-        let values = await NodeRPC.map(Array(0..<50)) { number in
+        let values = await Array(0..<50).concurrentMap(limit: PeerLimits.maxConcurrentRequests) { number in
             counter.counts.withLock { $0 = ($0.running + 1, max($0.peak, $0.running + 1)) }
             try? await Task.sleep(for: .milliseconds(50 - number))
             counter.counts.withLock { $0.running -= 1 }
@@ -30,7 +31,7 @@ struct NodeRPCTests {
         }
         #expect(values == Array(0..<50))
         let peak = counter.counts.withLock { $0.peak }
-        #expect(peak <= NodeRPC.maxConcurrentRequests)
+        #expect(peak <= PeerLimits.maxConcurrentRequests)
     }
 
     private final class Counter: Sendable {
