@@ -53,6 +53,8 @@ func feature(
 }
 
 let features: [Target] = [
+    feature("Hooks", dependencies: ["VRRP", system]),
+    feature("MDNS"),
     feature("Telemetry", dependencies: ["Balancing", "VRRP"]),
     feature("Apps", dependencies: ["Backups", "Homes", "ReverseProxy", "Balancing"]),
     feature("Internet", dependencies: ["Homes", "VRRP"]),
@@ -287,6 +289,15 @@ let tests: [Target] = [
         dependencies: ["Apps", "CTestStartup", "FeatureKit", "Settings", "Releases", "Balancing", "Wire"],
         path: "Tests/Features/AppsTests", swiftSettings: standard),
     .testTarget(
+        name: "HooksTests",
+        dependencies: [
+            "Hooks", "TestSupport", "OperatorTools", "ControlAPI", "Settings", "LinuxPlatform", "NodeCore", "VRRP",
+            "Wire", logging,
+        ], path: "Tests/Features/HooksTests", swiftSettings: standard),
+    .testTarget(
+        name: "MDNSTests", dependencies: ["MDNS", "OperatorTools", "ControlAPI", "Alerting", "LinuxPlatform", "Wire"],
+        path: "Tests/Features/MDNSTests", swiftSettings: standard),
+    .testTarget(
         name: "MirrorsTests", dependencies: ["Mirrors", "CTestStartup", "Settings", "Wire"],
         path: "Tests/Features/MirrorsTests", swiftSettings: standard),
     .testTarget(
@@ -435,7 +446,8 @@ let tests: [Target] = [
     .testTarget(
         name: "DashboardTests",
         dependencies: [
-            "Apps", "TestSupport", "Dashboard", "ControlAPI", "Settings", "HTTPCore", "ClusterState", "Wire", logging,
+            "CTestStartup", "Apps", "TestSupport", "Dashboard", "ControlAPI", "Settings", "HTTPCore", "ClusterState",
+            "Wire", logging,
             nioCore,
             "Releases",
         ], path: "Tests/Admin/DashboardTests",
@@ -443,7 +455,8 @@ let tests: [Target] = [
     .testTarget(
         name: "OperatorToolsTests",
         dependencies: [
-            "CTestStartup", "TestSupport", "bramble", "OperatorTools", "ControlAPI", "Settings", "SiteCertificates",
+            "CTestStartup", "TestSupport", "bramble", "OperatorTools", "ControlAPI", "Settings", "MDNS",
+            "SiteCertificates",
             "Certificates",
             "Exchange",
             "LinuxPlatform",
@@ -465,7 +478,7 @@ let tests: [Target] = [
         swiftSettings: standard),
     // What several of them use: files, the built program, sample reports.
     .target(
-        name: "TestSupport", dependencies: ["Alerting", "ControlAPI", "LinuxPlatform", "Releases", "Wire"],
+        name: "TestSupport", dependencies: ["MDNS", "Alerting", "ControlAPI", "LinuxPlatform", "Releases", "Wire"],
         path: "Tests/Support",
         swiftSettings: standard),
     .testTarget(

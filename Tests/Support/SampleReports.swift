@@ -3,6 +3,7 @@ import Releases
 import Wire
 
 @testable import ControlAPI
+@testable import MDNS
 
 /// Status reports for tests. `oak`, `elm` and `ash` are the IDs of their nodes.
 enum SampleReports {
@@ -93,7 +94,7 @@ enum SampleReports {
             problem: "another device (192.168.1.99) is already called bramble.local. The site still works at the "
                 + "floating address, but not under this name. Set another name in [floating] mdns on every node, or rename "
                 + "that device")
-        report.mdns = name
+        report[.mdns] = name
         report.conditions = [Condition(.nameTaken, name.name, message: name.problem ?? "").with(\.sinceSeconds, 300)]
         return report
     }

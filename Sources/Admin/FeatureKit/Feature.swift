@@ -39,6 +39,8 @@ package protocol Feature: Sendable {
     static func findings(in configuration: Configuration) -> [Finding]
     /// Checks the servers that should run on this machine. These follow the `findings` of all features.
     static func serverFindings(in configuration: Configuration, leasedAddress: IPAddress?) -> [Finding]
+    /// Checks what it needs in the LAN. These follow the checks of the interfaces and the floating addresses.
+    static func networkFindings(in configuration: Configuration) -> [Finding]
 }
 
 extension Feature {
@@ -55,6 +57,7 @@ extension Feature {
     package static func outsideServers(in configuration: Configuration) -> [String] { [] }
     package static func findings(in configuration: Configuration) -> [Finding] { [] }
     package static func serverFindings(in configuration: Configuration, leasedAddress: IPAddress?) -> [Finding] { [] }
+    package static func networkFindings(in configuration: Configuration) -> [Finding] { [] }
 }
 
 /// The features of this program.

@@ -50,13 +50,6 @@ struct LocalConditions {
         }
         found += own(.nodeFault, snapshot.faults) + storage
         found += own(.sharedFile, snapshot.sharedFileWarnings)
-        // A repaired hook may not run again for months.
-        let isRecent = snapshot.hooks.lastResults.values.contains {
-            $0.outcome != .succeeded && $0.endedAt.duration(to: now) < .seconds(3600)
-        }
-        found += own(.hookFailed, HookStatus.warnings(snapshot.hooks, snapshot.configuration.hooks)).map {
-            $0.with(\.severity, isRecent ? .risk : .advice)
-        }
         return found
     }
 

@@ -133,10 +133,6 @@ final class DaemonState: Sendable {
         var shareAddress: IPAddress?
         /// The configured services that run beside the web server at the floating addresses.
         var services: [Configuration.Service] = []
-        /// The cluster's mDNS name and its status; nil if none is published.
-        var mdnsName: (name: String, status: MDNSStatus)?
-        /// The results of the user's hooks.
-        var hooks = HookStats()
         /// The errors and warnings in the current configuration file.
         var configurationProblems: [String] = []
         /// Whether the current configuration file was rejected, so that the previous configuration still applies.
@@ -163,6 +159,9 @@ final class DaemonState: Sendable {
 
         /// The part that features see.
         var view: NodeView { NodeView(configuration: configuration, node: node) }
+
+        /// The cluster's mDNS name; nil unless it leads to the cluster now.
+        var localName: String? { jobs.first((any LocalNamePublisher).self)?.workingName }
 
         /// The port on which the web server listens for HTTP, or else the configured one.
         var httpPort: UInt16 { if case .open(let port, _) = httpListener { port } else { configuration.http.port } }

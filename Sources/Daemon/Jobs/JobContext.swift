@@ -40,7 +40,7 @@ extension JobContext: SiteHosting {
     var localHost: (name: String, isMDNSName: Bool) {
         let snapshot = daemonState.snapshot
         let host = SiteURL.host(snapshot)
-        return (host, host == snapshot.mdnsName?.name)
+        return (host, host == snapshot.localName)
     }
 
     func visitorNames(on node: NodeSnapshot) -> VisitorNames { VisitorNames(daemonState.snapshot, node) }

@@ -21,6 +21,8 @@ final class Jobs: SettingsSubscriber {
 
     /// All jobs.
     let all: [any Job]
+    /// The jobs that the node thread calls.
+    let observers: [any NodeObserver]
     /// The daemon's own jobs, and then each feature's, in the order of their dependencies.
     private let groups: [(name: String, jobs: Range<Int>)]
     /// Each operation's handler, with its job's scope.
@@ -42,6 +44,7 @@ final class Jobs: SettingsSubscriber {
         }
         let handlers = all.flatMap { job in job.handlers.map { (handler: $0, scope: job.scope) } }
         self.handlers = Dictionary(uniqueKeysWithValues: handlers.map { (ObjectIdentifier($0.handler.type), $0) })
+        observers = all.compactMap { $0 as? any NodeObserver }
         (self.all, self.groups, self.context) = (all, groups, context)
         context.daemonState.control.register(handlers.map(\.handler.type))
         let forwarder = JobForwarder(daemonState: context.daemonState)

@@ -47,24 +47,17 @@ struct Bootstrap {
         let selfCheckLoop: SelfCheckLoop
         let accessLog: AccessLog
         let releasePortMonitor: ReleasePortMonitor
-        let hooks: HookRunner
         let folderPublisher: FolderPublisher
         let activator: ReleaseActivator
         let scrubber: StoreScrubber
         let apps: AppRouting
         let publishServer: PublishSocketServer
-        let mdns: MDNSService
         let fileWriter: NodeFileWriter
         let conditions: ConditionMonitor
         do throws(SystemError) {
             mailbox = try Mailbox()
             fileWriter = try NodeFileWriter(files, logger: logger) { daemonState.recovery?.report($0) }
             accessLog = try AccessLog(configuration.http, daemonState: daemonState, logger: logger)
-            hooks = try HookRunner(
-                configuration.hooks, nodeName: configuration.node.name, daemonState: daemonState, logger: logger)
-            mdns = try MDNSService(
-                label: configuration.floating.publishedName, port: configuration.http.port, daemonState: daemonState,
-                logger: logger)
             let legacyHistory = savedSiteState == nil && startup.records.loss == nil ? try? store.history : nil
             activator = try ReleaseActivator(
                 releaseManager, legacyHistory: legacyHistory ?? [], mailbox: mailbox, logger: logger)
@@ -148,7 +141,7 @@ struct Bootstrap {
             subscribers: [
                 // First, because it gives up a port that an app or the site gets.
                 dashboard,
-                privatePages, daemonState, threshold, mailbox, mdns, site, apps,
+                privatePages, daemonState, threshold, mailbox, site, apps,
                 // After `site`, whose aliases are certificate names, and before `web`, which uses these two.
                 sharedFiles, accessLog, web, tunnels, jobSettings,
             ],
@@ -178,8 +171,8 @@ struct Bootstrap {
                 configuration: configuration, nodeConfiguration: startup.nodeConfiguration, session: session,
                 files: files, fileWriter: fileWriter, daemonState: daemonState, mailbox: mailbox,
                 pairingSecret: keys.pairing?.identity.bytes ?? [],
-                reloader: reloader, settings: settingsService, settingsCommands: settingsCommands, hooks: hooks,
-                mdns: mdns, drain: drain, site: site,
+                reloader: reloader, settings: settingsService, settingsCommands: settingsCommands,
+                drain: drain, site: site,
                 activator: activator,
                 fetcher: fetcher, apps: apps, tunnels: tunnels,
                 jobs: jobs,
@@ -188,9 +181,6 @@ struct Bootstrap {
         let serviceConfigurations: [ServiceGroupConfiguration.ServiceConfiguration] = [
             // Stops after the web server, so that it logs the last requests.
             .named(accessLog),
-            // Hooks keep running while the web server drains.
-            .named(hooks),
-            .named(KeptAliveService(mdns)),
             .named(KeptAliveService(MemoryCleanup())),
             .named(KeptAliveService(siteSettingsMonitor)),
             .named(jobs.runner(stopping: .afterWebServer)),

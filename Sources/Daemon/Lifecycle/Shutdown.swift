@@ -1,4 +1,5 @@
 internal import Balancing
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Settings
 internal import Synchronization
@@ -60,7 +61,7 @@ extension Configuration {
     /// server's last responses finish in parallel with two hooks: one that may be running, and the final one.
     var maxShutdownDuration: Duration {
         let connectors = tunnels.isEmpty ? .zero : ConnectorLifecycle.maxStopDuration(drainTimeout: http.drainTimeout)
-        let responses = max(http.drainTimeout, (hooks.timeout + RunningHook.gracePeriod) * 2)
+        let responses = max(http.drainTimeout, (hooks.timeout + Hooks.gracePeriod) * 2)
         return connectors + http.drainTimeout + responses + .seconds(5)
     }
 }

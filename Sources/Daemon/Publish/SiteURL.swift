@@ -13,11 +13,7 @@ enum SiteURL {
 
     /// The host of the base URL.
     static func host(_ state: DaemonState.Snapshot) -> String {
-        switch state.mdnsName {
-        case (let name, .published)?: return name
-        case (let name, .watching(let addresses))? where !addresses.isEmpty: return name
-        default: break
-        }
+        if let name = state.localName { return name }
         let node = state.node
         let usable = node?.floatingAddresses.first { if case .cannotClaim? = $0.fault { $0.isHeld } else { true } }
         guard

@@ -1,5 +1,6 @@
 internal import ControlAPI
 internal import Glibc
+internal import OperatorTools
 internal import Settings
 internal import SystemPackage
 

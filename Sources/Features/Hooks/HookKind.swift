@@ -1,5 +1,7 @@
+internal import Settings
+
 /// The events for which a user can configure a hook.
-public enum HookKind: String, CaseIterable, Sendable {
+enum HookKind: String, CaseIterable, Sendable {
     /// This node became the leader for the address.
     case leader
     /// This node became a backup, or stopped leading at an operator's request.
@@ -8,10 +10,10 @@ public enum HookKind: String, CaseIterable, Sendable {
     case fault
 
     /// The hook's key in `bramble.toml`.
-    public var key: String { "on_\(rawValue)" }
+    var key: String { "on_\(rawValue)" }
 
     /// Returns the hook's program and arguments; empty if it isn't configured.
-    public func command(in hooks: Configuration.Hooks) -> [String] {
+    func command(in hooks: Configuration.Hooks) -> [String] {
         switch self {
         case .leader: hooks.onLeader
         case .backup: hooks.onBackup

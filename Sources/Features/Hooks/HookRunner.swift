@@ -1,7 +1,7 @@
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
-internal import ServiceLifecycle
 internal import Settings
 internal import Synchronization
 internal import Wire
@@ -11,37 +11,38 @@ internal import Wire
 ///
 /// At shutdown, pending hooks still run, each within its deadline, so that a leader's last hook reports the end of its
 /// leadership.
-final class HookRunner: ThreadService {
-    private struct PendingCalls {
-        var calls: [(call: HookCall, nodeID: String)] = []
-        var isStopping = false
-    }
-
+final class HookRunner: Job, NodeObserver {
     private let settings: Mutex<Configuration.Hooks>
+    private let results = Mutex(HookStats())
     private let nodeName: String
-    private let daemonState: DaemonState
     private let logger: Logger
     private let dropPrivileges: @Sendable () -> SystemError?
-    private let inbox = Mutex(PendingCalls())
-    private let wakeUp: EventFD
+    private let inbox = Mutex<[(call: HookCall, nodeID: String)]>([])
+    private let thread = JobThread(name: "bramble-hooks")
 
     /// Bounds the inbox in case the thread is stuck. Normally it holds at most one call per address.
     private static let maxPendingCalls = 1024
 
     /// `dropPrivileges` runs on the hook thread and returns nil on success. Tests replace it.
     init(
-        _ hooks: Configuration.Hooks, nodeName: String, daemonState: DaemonState, logger: Logger,
+        _ hooks: Configuration.Hooks, nodeName: String, logger: Logger,
         dropPrivileges: @escaping @Sendable () -> SystemError? = { Capabilities.dropAll() }
-    ) throws(SystemError) {
-        self.dropPrivileges = dropPrivileges
+    ) {
+        (self.nodeName, self.logger, self.dropPrivileges) = (nodeName, logger, dropPrivileges)
         settings = Mutex(hooks)
-        self.nodeName = nodeName
-        self.daemonState = daemonState
-        self.logger = logger
-        wakeUp = try EventFD()
+        if Self.hasCommand(hooks) { thread.enable() }
     }
 
+    /// Hooks keep running while the web server drains.
+    var stopStage: StopStage { .afterWebServer }
+    var stats: HookStats { results.withLock { $0 } }
     private var hooks: Configuration.Hooks { settings.withLock { $0 } }
+
+    private static func hasCommand(_ hooks: Configuration.Hooks) -> Bool {
+        HookKind.allCases.contains { !$0.command(in: hooks).isEmpty }
+    }
+
+    func nodeWillApply(_ configuration: Configuration) { update(configuration.hooks) }
 
     /// Uses these settings for the hooks that start from now on. The status forgets the last result of a changed
     /// command. Never blocks.
@@ -52,56 +53,42 @@ final class HookRunner: ThreadService {
         }
         let changed = HookKind.allCases.filter { $0.command(in: new) != $0.command(in: before) }
         guard !changed.isEmpty else { return }
-        daemonState.update { for kind in changed { $0.hooks.lastResults[kind] = nil } }
+        results.withLock { for kind in changed { $0.lastResults[kind] = nil } }
+        thread.enable()
     }
 
     /// Enqueues the hook for this event, if there is one. Never blocks.
-    func enqueueHook(_ event: Event, on nodeID: NodeID) {
+    func node(_ nodeID: NodeID, didLog event: Event) {
         guard case .transition(let address, let from, let to, let reason) = event,
             let call = HookCall(address.ip, from: from, to: to, reason), !call.kind.command(in: hooks).isEmpty
         else { return }
         inbox.withLock {
-            if $0.calls.count == Self.maxPendingCalls { $0.calls.removeFirst() }
-            $0.calls.append((call, "\(nodeID)"))
+            if $0.count == Self.maxPendingCalls { $0.removeFirst() }
+            $0.append((call, "\(nodeID)"))
         }
-        wakeUp.signal()
+        thread.wake()
     }
 
-    let threadName = "bramble-hooks"
+    func run() async throws { try await thread.run { try self.threadMain(wakeUp: $0) } }
 
-    func requestStop() {
-        inbox.withLock { $0.isStopping = true }
-        wakeUp.signal()
-    }
-
-    func threadMain() {
+    private func threadMain(wakeUp: EventFD) throws {
         let privilegeError = dropPrivileges()
-        if let privilegeError, HookKind.allCases.contains(where: { !$0.command(in: hooks).isEmpty }) {
+        if let privilegeError, Self.hasCommand(hooks) {
             logger.error("hooks don't run, because they would have bramble's privileges: \(privilegeError)")
         }
-        do {
-            var supervisor = try HookSupervisor(wakeUp: wakeUp)
-            while true {
-                let (calls, isStopping) = takePendingCalls()
-                for pending in calls { supervisor.queue.add(pending.call) }
-                if let last = calls.last { supervisor.nodeID = last.nodeID }
-                let superseded = supervisor.queue.supersededCount
-                daemonState.update { $0.hooks.supersededCount = superseded }
-                startPending(&supervisor, unless: privilegeError)
-                if isStopping, supervisor.queue.isEmpty { return }
-                try supervisor.wait()
-                pollRunning(&supervisor)
-            }
-        } catch {
-            daemonState.reportFault("hooks no longer run: \(error)", to: logger)
-        }
-    }
-
-    private func takePendingCalls() -> ([(call: HookCall, nodeID: String)], isStopping: Bool) {
-        wakeUp.clear()
-        return inbox.withLock { inbox in
-            defer { inbox.calls = [] }
-            return (inbox.calls, inbox.isStopping)
+        var supervisor = try HookSupervisor(wakeUp: wakeUp)
+        while true {
+            wakeUp.clear()
+            let isStopping = thread.isStopping
+            let calls = inbox.withLock { exchange(&$0, with: []) }
+            for pending in calls { supervisor.queue.add(pending.call) }
+            if let last = calls.last { supervisor.nodeID = last.nodeID }
+            let superseded = supervisor.queue.supersededCount
+            results.withLock { $0.supersededCount = superseded }
+            startPending(&supervisor, unless: privilegeError)
+            if isStopping, supervisor.queue.isEmpty { return }
+            try supervisor.wait()
+            pollRunning(&supervisor)
         }
     }
 
@@ -155,7 +142,7 @@ final class HookRunner: ThreadService {
     /// changed since.
     private func report(_ result: HookResult, of settings: Configuration.Hooks) {
         let command = result.call.kind.command(in: settings)
-        if command == result.call.kind.command(in: hooks) { daemonState.update { $0.hooks.record(result) } }
+        if command == result.call.kind.command(in: hooks) { results.withLock { $0.record(result) } }
         let text = result.message(command: command, timeout: settings.timeout)
         if result.outcome == .succeeded { logger.info("\(text)") } else { logger.warning("\(text)") }
     }

@@ -1,3 +1,4 @@
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Settings
 internal import Wire
@@ -16,9 +17,6 @@ struct RunningHook {
     private(set) var isOutputClosed = false
     /// Whether the poller reports the process's output and exit. If not, the process is polled periodically.
     var isWatched = false
-
-    /// The time between asking the process to terminate and killing it.
-    static let gracePeriod = Duration.seconds(1)
 
     init(_ call: HookCall, _ child: ChildProcess, settings: Configuration.Hooks, at now: Instant) {
         self.call = call
@@ -56,7 +54,7 @@ struct RunningHook {
     mutating func enforceDeadline(at now: Instant) {
         guard let due = deadline, due <= now else { return }
         child.terminate(force: hasTimedOut)
-        deadline = hasTimedOut ? nil : now.advanced(by: Self.gracePeriod)
+        deadline = hasTimedOut ? nil : now.advanced(by: Configuration.Hooks.gracePeriod)
         hasTimedOut = true
     }
 

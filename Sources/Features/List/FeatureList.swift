@@ -7,7 +7,9 @@ internal import DeploySources
 internal import Drill
 internal import FeatureKit
 internal import HomeLinking
+internal import Hooks
 internal import Internet
+internal import MDNS
 internal import Maintenance
 internal import Mirrors
 internal import SiteCertificates
@@ -18,6 +20,8 @@ internal import Visitors
 /// Registers the features of this program. Their settings and conditions are listed in this order.
 package func registerFeatures() {
     Features.register([
+        HooksFeature.self,
+        MDNSFeature.self,
         TelemetryFeature.self,
         AppsFeature.self,
         InternetFeature.self,

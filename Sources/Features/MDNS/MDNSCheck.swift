@@ -1,5 +1,6 @@
 internal import ControlAPI
 internal import LinuxPlatform
+internal import OperatorTools
 internal import Settings
 
 /// Checks whether the cluster's mDNS name can be published on the LAN.
@@ -8,7 +9,7 @@ enum MDNSCheck {
     static func finding(_ configuration: Configuration) -> Finding? {
         guard let label = configuration.floating.publishedName else { return nil }
         let status = try? ControlClient(path: configuration.node.controlSocket).status()
-        if let report = status?.mdns { return finding(report) }
+        if let report = status?[.mdns] { return finding(report) }
         return finding("\(label).local", problem: avahiProblem())
     }
 

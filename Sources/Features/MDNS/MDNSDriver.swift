@@ -1,4 +1,3 @@
-internal import ControlAPI
 internal import LinuxPlatform
 internal import Logging
 internal import Wire

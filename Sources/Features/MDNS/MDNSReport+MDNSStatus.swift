@@ -1,4 +1,5 @@
-internal import ControlAPI
+internal import Alerting
+internal import FeatureKit
 internal import Settings
 internal import Wire
 
@@ -27,6 +28,12 @@ extension MDNSReport {
             )
         case .unavailable(let problem): self.init(name: name, state: .unavailable, problem: Self.message(problem))
         }
+    }
+
+    /// The condition for a name that another device has.
+    var condition: Condition? {
+        guard state == .taken, let problem else { return nil }
+        return Condition(.nameTaken, name, message: problem.asSentence)
     }
 
     private static func message(_ problem: MDNSProblem) -> String {

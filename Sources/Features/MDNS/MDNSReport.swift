@@ -1,9 +1,9 @@
 internal import Settings
 
 /// The state of the cluster's mDNS name, as one node sees it.
-public struct MDNSReport: Codable, Hashable, Sendable {
+struct MDNSReport: Codable, Hashable, Sendable {
     /// The publishing state of the name.
-    public enum State: String, CaseIterable, Codable, Sendable {
+    enum State: String, CaseIterable, Codable, Sendable {
         /// The node is checking whether another device has the name.
         case starting
         /// The node publishes the name.
@@ -17,24 +17,16 @@ public struct MDNSReport: Codable, Hashable, Sendable {
     }
 
     /// The name, such as `bramble.local`.
-    public var name: String
+    var name: String
     /// The publishing state.
-    public var state: State
+    var state: State
     /// The known addresses that the name resolves to; the other device's if the name is taken.
-    public var addresses: [String]
+    var addresses: [String] = []
     /// The problem, its impact and how to fix it; nil if there is none.
-    public var problem: String?
-
-    /// Creates a report.
-    public init(name: String, state: State, addresses: [String] = [], problem: String? = nil) {
-        self.name = name
-        self.state = state
-        self.addresses = addresses
-        self.problem = problem
-    }
+    var problem: String?
 
     /// A one-line summary for display.
-    public var text: String {
+    var text: String {
         let list = HumanFormat.list(addresses)
         switch state {
         case .starting: return "\(name): checking whether another device has this name"

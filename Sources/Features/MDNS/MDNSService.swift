@@ -1,6 +1,10 @@
+internal import Alerting
+internal import ControlAPI
 internal import FeatureKit
 internal import LinuxPlatform
 internal import Logging
+internal import Membership
+internal import NodeCore
 internal import Settings
 internal import Synchronization
 internal import Wire
@@ -9,72 +13,80 @@ internal import Wire
 /// on D-Bus.
 ///
 /// If D-Bus or Avahi fails, the node runs without the name and retries.
-final class MDNSService: ThreadService {
-    private struct Inputs {
+final class MDNSService: Job, NodeObserver, LocalNamePublisher {
+    private struct Inputs: Equatable {
+        /// The name's first label; nil to publish nothing.
         var label: String?
-        var port: UInt16
+        /// The website's port.
+        var port: UInt16 = 0
         var desired = MDNSDesiredState()
-        var isStopping = false
     }
 
-    private let daemonState: DaemonState
     private let logger: Logger
-    private let inputs: Mutex<Inputs>
-    private let wakeUp: EventFD
+    private let inputs = Mutex(Inputs())
+    /// The name and its status; nil if none is published.
+    private let current = Mutex<(name: String, status: MDNSStatus)?>(nil)
+    private let thread = JobThread(name: "bramble-names")
 
-    /// Creates a service that publishes `label`.local with a website on `port`. A nil label publishes nothing.
-    init(label: String?, port: UInt16, daemonState: DaemonState, logger: Logger) throws(SystemError) {
-        self.daemonState = daemonState
+    init(_ configuration: Configuration, logger: Logger) {
         self.logger = logger
-        inputs = Mutex(Inputs(label: label, port: port))
-        wakeUp = try EventFD()
+        apply(configuration)
     }
 
-    /// Sets the addresses to publish. Never blocks.
-    func setDesiredState(_ desired: MDNSDesiredState) {
-        let isNew = inputs.withLock { inputs in
-            defer { inputs.desired = desired }
-            return inputs.desired != desired
+    var stopStage: StopStage { .afterWebServer }
+    var subscriptions: [SettingsSubscription] { [SettingsSubscription(to: \.self) { self.apply($0) }] }
+
+    private func apply(_ configuration: Configuration) {
+        let label = configuration.floating.publishedName
+        update { ($0.label, $0.port) = (label, configuration.http.port) }
+        if label != nil { thread.enable() }
+    }
+
+    /// Points the name at the addresses held here, on their base interfaces. IPv6 link-local addresses are omitted,
+    /// because browsers can't use them without an interface.
+    func nodeWillPublish(_ node: NodeSnapshot, addresses: [LocalFloatingAddress]) {
+        // Older versions mistake the IPv6 form of an address for a foreign host's, and give up the name.
+        let areAllMembersRecent = node.members.allSatisfy { !$0.state.isPresent || $0.info.answersTCPProbes }
+        var desired = MDNSDesiredState()
+        for address in addresses {
+            let ip = address.ip
+            desired.floating.insert(ip)
+            guard let interface = address.interface else { continue }
+            desired.interfaces.insert(interface)
+            if address.isHeld, !ip.isLinkLocal { desired.held.append(.init(ip: ip, interface: interface)) }
+            if !areAllMembersRecent || !ip.isIPv4 && !ip.isLinkLocal { desired.unmappedInterfaces.insert(interface) }
         }
-        if isNew { wakeUp.signal() }
+        update { $0.desired = desired }
     }
 
-    /// Changes the published name and the website's port. A nil label withdraws the name.
-    private func publish(_ label: String?, port: UInt16) {
+    /// Wakes the thread if the inputs change. Never blocks.
+    private func update(_ change: (inout Inputs) -> Void) {
         let isNew = inputs.withLock { inputs in
-            defer { (inputs.label, inputs.port) = (label, port) }
-            return inputs.label != label || inputs.port != port
+            let old = inputs
+            change(&inputs)
+            return inputs != old
         }
-        if isNew { wakeUp.signal() }
+        if isNew { thread.wake() }
     }
 
-    let threadName = "bramble-names"
+    func run() async throws { try await thread.run { try self.threadMain(wakeUp: $0) } }
 
-    func requestStop() {
-        inputs.withLock { $0.isStopping = true }
-        wakeUp.signal()
-    }
-
-    func threadMain() {
-        do {
-            let poller = try Poller()
-            try poller.add(wakeUp.descriptor, token: .init(0))
-            var driver: MDNSDriver?
-            while true {
-                wakeUp.clear()
-                let inputs = inputs.withLock { $0 }
-                // Avahi withdraws all records when the connection closes.
-                if inputs.isStopping { return }
-                if driver?.stateMachine.label != inputs.label || driver?.stateMachine.port != inputs.port {
-                    driver = inputs.label.map { makeDriver($0, port: inputs.port, poller) }
-                }
-                driver?.reconcile(inputs.desired)
-                let current = driver.map { ($0.stateMachine.name, $0.stateMachine.status) }
-                daemonState.update { $0.mdnsName = current }
-                _ = try poller.wait(until: driver?.prepareToWait())
+    private func threadMain(wakeUp: EventFD) throws {
+        let poller = try Poller()
+        try poller.add(wakeUp.descriptor, token: .init(0))
+        var driver: MDNSDriver?
+        while true {
+            wakeUp.clear()
+            let inputs = inputs.withLock { $0 }
+            // Avahi withdraws all records when the connection closes.
+            if thread.isStopping { return }
+            if driver?.stateMachine.label != inputs.label || driver?.stateMachine.port != inputs.port {
+                driver = inputs.label.map { makeDriver($0, port: inputs.port, poller) }
             }
-        } catch {
-            daemonState.reportFault("the cluster's name is no longer published: \(error)", to: logger)
+            driver?.reconcile(inputs.desired)
+            let status = driver.map { ($0.stateMachine.name, $0.stateMachine.status) }
+            current.withLock { $0 = status }
+            _ = try poller.wait(until: driver?.prepareToWait())
         }
     }
 
@@ -83,10 +95,24 @@ final class MDNSService: ThreadService {
         let stateMachine = MDNSStateMachine(label: label, port: port, random: SeededGenerator(seed: random.next()))
         return MDNSDriver(stateMachine, poller: poller, logger: logger)
     }
-}
 
-extension MDNSService: SettingsSubscriber {
-    var subscriptions: [SettingsSubscription] {
-        [SettingsSubscription(to: \.self) { self.publish($0.floating.publishedName, port: $0.http.port) }]
+    // MARK: - Reports
+
+    var workingName: String? {
+        switch current.withLock({ $0 }) {
+        case (let name, .published)?: name
+        case (let name, .watching(let addresses))? where !addresses.isEmpty: name
+        default: nil
+        }
+    }
+
+    private var report: MDNSReport? { current.withLock { $0 }.map { MDNSReport($0.name, $0.status) } }
+
+    func addStatus(_ view: NodeView, at now: Instant, to status: inout StatusReport) { status[.mdns] = report }
+
+    func conditions(_ view: NodeView, at now: Instant) -> [Condition] {
+        // The cluster that this node waits for has the same name by default. The status row still shows the conflict.
+        guard view.node?.pairing?.isWaitingForAdmission != true, let condition = report?.condition else { return [] }
+        return [condition]
     }
 }

@@ -61,6 +61,7 @@ struct Check: ParsableCommand {
                 Features.all.flatMap { $0.findings(in: configuration) }
                     + Features.all.flatMap { $0.serverFindings(in: configuration, leasedAddress: leasedAddress) }
             },
+            networkFindings: { configuration in Features.all.flatMap { $0.networkFindings(in: configuration) } },
             onProgress: { if isTerminal { Output.writeDiagnostic($0) } })
         if json {
             Output.writeLine(try JSONCoding.string(report, isPretty: true))

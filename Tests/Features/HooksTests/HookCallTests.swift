@@ -3,7 +3,7 @@ import Testing
 import VRRP
 import Wire
 
-@testable import BrambleDaemon
+@testable import Hooks
 @testable import Settings
 
 @Suite struct HookCallTests {

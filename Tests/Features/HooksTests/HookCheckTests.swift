@@ -3,6 +3,7 @@ import Glibc
 import LinuxPlatform
 import Testing
 
+@testable import Hooks
 @testable import OperatorTools
 @testable import Settings
 @testable import TestSupport

@@ -2,12 +2,11 @@ import Glibc
 import LinuxPlatform
 import Logging
 import NodeCore
-import ServiceLifecycle
 import Testing
 import VRRP
 import Wire
 
-@testable import BrambleDaemon
+@testable import Hooks
 @testable import Settings
 @testable import TestSupport
 
@@ -30,16 +29,15 @@ import Wire
         _ transitions: [(RouterState, RouterState, TransitionReason)] = [(.backup, .active, .activeSilent)],
         refusal: SystemError? = nil, changedTo changed: Configuration.Hooks? = nil
     ) async throws -> HookStats {
-        let daemonState = DaemonState()
-        let runner = try HookRunner(
-            hooks, nodeName: "pi", daemonState: daemonState,
+        let runner = HookRunner(
+            hooks, nodeName: "pi",
             logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() },
             dropPrivileges: { refusal ?? Capabilities.dropAll() })
         let address = FloatingAddress(ip: .v4(0x0A00_00FA), virtualRouterID: 51)
         var random = SystemRandomNumberGenerator()
         let node = NodeID(using: &random)
         for (from, to, reason) in transitions {
-            runner.enqueueHook(.transition(address, from: from, to: to, reason), on: node)
+            runner.node(node, didLog: .transition(address, from: from, to: to, reason))
         }
         if let changed { runner.update(changed) }
         // A runner that is told to end runs what waits first.
@@ -47,7 +45,7 @@ import Wire
             group.addTask { try? await runner.run() }
             group.cancelAll()
         }
-        return daemonState.snapshot.hooks
+        return runner.stats
     }
 
     private func hooks(_ command: [String], deadline: Duration = .seconds(20)) -> Configuration.Hooks {

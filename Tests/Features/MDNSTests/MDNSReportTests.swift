@@ -1,8 +1,10 @@
+import Alerting
+import ControlAPI
+import OperatorTools
 import Testing
 import Wire
 
-@testable import BrambleDaemon
-@testable import ControlAPI
+@testable import MDNS
 
 struct MDNSReportTests {
     @Test(
@@ -30,5 +32,12 @@ struct MDNSReportTests {
     func ownName(hostName: String) throws {
         let report = MDNSReport("bramble.local", .conflict(with: [.v4(0x0A00_0063)]), hostName: hostName)
         #expect(try #require(report.problem).hasPrefix("this machine itself is called bramble,") == (hostName != "pi"))
+    }
+
+    @Test("a name that another device has is a condition, and a warning of the check")
+    func takenName() {
+        #expect(MDNSReport("bramble", .conflict(with: [.v4(0x0A00_0064)])).condition?.code == .nameTaken)
+        let finding = MDNSCheck.finding(MDNSReport(name: "bramble.local", state: .taken, problem: "rename it"))
+        #expect(finding == Finding(severity: .warning, subject: "name", message: "rename it"))
     }
 }

@@ -2,7 +2,7 @@ import LinuxPlatform
 import Testing
 import Wire
 
-@testable import BrambleDaemon
+@testable import MDNS
 
 struct MDNSStateMachineTests {
     private let stranger = MDNSTestDriver.record("10.0.0.99")

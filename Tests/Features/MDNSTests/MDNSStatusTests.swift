@@ -1,7 +1,7 @@
 import Testing
 import Wire
 
-@testable import BrambleDaemon
+@testable import MDNS
 
 struct MDNSStatusTests {
     private static let (one, two) = (IPAddress.v4(0x0A00_0001), IPAddress.v4(0x0A00_0002))

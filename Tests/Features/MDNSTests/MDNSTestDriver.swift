@@ -2,7 +2,7 @@ import LinuxPlatform
 import Releases
 import Wire
 
-@testable import BrambleDaemon
+@testable import MDNS
 
 /// Runs an `MDNSStateMachine` in virtual time, against a fake Avahi.
 struct MDNSTestDriver {

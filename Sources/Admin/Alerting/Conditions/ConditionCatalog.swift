@@ -37,8 +37,6 @@ extension Condition.Code {
         traits: [.local, .light])
     package static let nodeFault = Self(
         "node_fault", .risk, .nodes, "A part of Bramble fails on %", of: .node, fix: .logs, traits: .local)
-    package static let hookFailed = Self(
-        "hook_failed", .risk, .settings, "A hook has failed on %", of: .node, fix: .logs, traits: .local)
 
     // MARK: - The floating addresses
 
@@ -183,7 +181,7 @@ extension Condition.Code {
     /// The codes that belong to no feature.
     static let catalog: [Self] = [
         .offline, .isolated, .homeGone, .nodeGone, .nodeHangs, .notServing, .noNodeServes, .networkFault, .badLink,
-        .interfaceDown, .duplicateCard, .oldVersion, .keyProblem, .systemNotice, .nodeFault, .hookFailed, .noLease,
+        .interfaceDown, .duplicateCard, .oldVersion, .keyProblem, .systemNotice, .nodeFault, .noLease,
         .addressConflict, .macConflict, .addressUnusable, .addressDown, .appDown,
         .appMissing, .serviceDown, .releaseBehind, .releasePort, .releaseDamaged, .siteFolder, .filesSkipped, .webPort,
         .accessLog, .visitFailed, .settingsFile, .editRefused, .settingsRemoved,

@@ -18,8 +18,6 @@ public struct CoreStatus: Codable, Hashable, Sendable {
     @Boxed public var sharing: SharingStatus?
     /// The cluster's DHCP lease; nil if it has only static addresses.
     @Boxed public var lease: LeaseReport?
-    /// The state of the cluster's mDNS name; nil if none is published.
-    @Boxed public var mdns: MDNSReport?
     /// The problems between this node and others, most severe first; nil from an older version.
     public var problems: [ClusterProblemStatus]?
     /// The pairing state; nil if pairing is disabled.
@@ -42,8 +40,6 @@ public struct CoreStatus: Codable, Hashable, Sendable {
     @Boxed public var dashboard: DashboardStatus?
     /// The status of the lights.
     @Boxed public var lights: LightStatus
-    /// One entry per configured hook; nil if there are none.
-    public var hooks: [HookStatus]?
     /// Whether the node thread runs at real-time priority with its memory kept resident.
     public var realTime: Bool
     /// The idle connections that detect a peer's crash; nil from an older version.
@@ -56,7 +52,7 @@ public struct CoreStatus: Codable, Hashable, Sendable {
     /// Creates a report with the current schema version.
     public init(
         node: NodeStatus, cluster: ClusterStatus, floating: [FloatingStatus], site: SiteStatus, health: HealthStatus,
-        drops: DroppedDatagramStatus, http: WebServerStatus, lights: LightStatus, hooks: [HookStatus]? = nil,
+        drops: DroppedDatagramStatus, http: WebServerStatus, lights: LightStatus,
         realTime: Bool,
         lifelines: LifelineStatus? = nil,
         warnings: [String]
@@ -69,15 +65,14 @@ public struct CoreStatus: Codable, Hashable, Sendable {
         self.drops = drops
         self.http = http
         self.lights = lights
-        self.hooks = hooks
         self.realTime = realTime
         self.lifelines = lifelines
         self.warnings = warnings
     }
 
     enum CodingKeys: String, CodingKey {
-        case version, node, cluster, floating, sharing, lease, mdns, pairing, site, apps, services, health
-        case drops, http, lights, hooks, lifelines, warnings
+        case version, node, cluster, floating, sharing, lease, pairing, site, apps, services, health
+        case drops, http, lights, lifelines, warnings
         case tunnels
         case problems = "troubles"
         case dashboard, conditions

@@ -27,3 +27,9 @@ package protocol SiteHosting: Sendable {
     /// Says which pages of a live release were private and stay closed; nil if there are none.
     func closedPagesNote() -> String?
 }
+
+/// The job that announces the cluster's name in the LAN. The daemon finds it among the jobs.
+package protocol LocalNamePublisher: Sendable {
+    /// The name, such as `bramble.local`; nil unless it leads to the cluster now.
+    var workingName: String? { get }
+}

@@ -16,15 +16,19 @@ public enum PreflightCheck {
     public static func run(
         _ file: ConfigurationFile,
         featureFindings: (Configuration, _ leasedAddress: IPAddress?) -> [Finding] = { _, _ in [] },
+        networkFindings: (Configuration) -> [Finding] = { _ in [] },
         onProgress: (String) -> Void = { _ in }
     ) -> CheckReport {
-        run(file, as: ServiceUser(), featureFindings: featureFindings, onProgress: onProgress)
+        run(
+            file, as: ServiceUser(), featureFindings: featureFindings, networkFindings: networkFindings,
+            onProgress: onProgress)
     }
 
     /// Runs all checks. Those that access files use the permissions of `serviceUser`.
     static func run(
         _ file: ConfigurationFile, as serviceUser: ServiceUser,
         featureFindings: (Configuration, _ leasedAddress: IPAddress?) -> [Finding] = { _, _ in [] },
+        networkFindings: (Configuration) -> [Finding] = { _ in [] },
         onProgress: (String) -> Void = { _ in }
     ) -> CheckReport {
         let loadResult = file.read()
@@ -61,7 +65,6 @@ public enum PreflightCheck {
                 now: WallClock.isSynchronized ? Int64(time(nil)) : nil)
         }
         findings += checkPeerReleasePorts(daemon.report, configuration)
-        findings += serviceUser.withFilePermissions { HookChecks.findings(configuration.hooks) }
         let leasedAddress =
             daemon.report?.lease?.address.flatMap { IPAddress($0) }
             ?? serviceUser.withFilePermissions {
@@ -77,7 +80,7 @@ public enum PreflightCheck {
             peersAreCached: daemon.report == nil)
         findings += checkLease(configuration, onProgress: onProgress)
         if let sharing = LoadSharingCheck.finding(daemon.report, configuration) { findings.append(sharing) }
-        if let mdns = MDNSCheck.finding(configuration) { findings.append(mdns) }
+        findings += networkFindings(configuration)
         findings.append(
             LightChecks.finding(
                 configuration.lights.output, devices: Directory.names(in: "/dev"),

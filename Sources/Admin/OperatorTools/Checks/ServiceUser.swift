@@ -5,7 +5,7 @@ internal import Settings
 
 /// The user that the systemd service runs as. File checks use its permissions, since root can read more than the
 /// daemon.
-struct ServiceUser {
+package struct ServiceUser {
     /// The unit search path of systemd, in order of precedence.
     static let unitDirectories = [
         "/etc/systemd/system", "/run/systemd/system", "/usr/local/lib/systemd/system", "/usr/lib/systemd/system",
@@ -23,8 +23,11 @@ struct ServiceUser {
         user = canSwitchUser ? configuredName.flatMap { FileCredentials.User($0) } ?? FileCredentials.User("0") : nil
     }
 
+    /// The user in this machine's unit.
+    package static var installed: Self { Self() }
+
     /// Runs `work` with the service's file permissions.
-    func withFilePermissions<Result>(_ work: () -> Result) -> Result {
+    package func withFilePermissions<Result>(_ work: () -> Result) -> Result {
         guard let user else { return work() }
         return FileCredentials.withCredentials(of: user, work)
     }

@@ -193,9 +193,6 @@ public struct StatusRenderer: Sendable {
         ]
         if let dashboard = report.dashboard { rows.append(("dashboard", dashboard.url)) }
         if let pairing = report.pairing?.text { rows.append(("pairing", pairing)) }
-
-        if let mdns = report.mdns { rows.append(("name", mdns.text)) }
-
         if let sharing = report.sharing { rows.append(("answering", sharing.text)) }
         if let lease = report.lease {
             let mac = "\(lease.hardwareAddress), to reserve the address in your router"

@@ -74,7 +74,7 @@ extension NodeLoop: ActionExecutor {
         case .log(let event):
             log(event)
             publisher.enqueue(event)
-            setup.hooks.enqueueHook(event, on: driver.node.session.node)
+            for observer in setup.jobs.observers { observer.node(driver.node.session.node, didLog: event) }
             if case .draining(let isDraining) = event { drain.applyState(isDraining) }
         case .restartWithNewID: requestNewIdentity()
         }

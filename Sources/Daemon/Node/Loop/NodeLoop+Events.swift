@@ -1,5 +1,6 @@
 internal import ClusterState
 internal import ControlAPI
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Logging
 internal import Membership
@@ -114,7 +115,7 @@ extension NodeLoop {
         let before = driver.configuration
         guard configuration != before else { return }
         driver.configuration = configuration
-        setup.hooks.update(configuration.hooks)
+        for observer in setup.jobs.observers { observer.nodeWillApply(configuration) }
         lights.apply(configuration, replacing: before, at: now)
         guard
             configuration.floating != before.floating || configuration.sharedPorts != before.sharedPorts

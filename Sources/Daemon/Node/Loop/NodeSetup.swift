@@ -22,8 +22,6 @@ struct NodeSetup: Sendable {
     var reloader: ConfigurationReloader
     var settings: SettingsService
     var settingsCommands: SettingsCommandService
-    var hooks: HookRunner
-    var mdns: MDNSService
     var drain: DrainSwitch
     var site: ServedSite
     var activator: ReleaseActivator

@@ -31,12 +31,6 @@ enum AddressReporting {
             found.append(
                 Condition(.addressDown, "\(ip)", message: message).with(\.warnings, isExplained ? [] : [message]))
         }
-        // The cluster that this node waits for has the same name by default. The mDNS row still shows the conflict.
-        if let mdns = snapshot.mdnsName.map({ MDNSReport($0.name, $0.status) }), mdns.state == .taken,
-            node.pairing?.isWaitingForAdmission != true, let problem = mdns.problem
-        {
-            found.append(Condition(.nameTaken, mdns.name, message: StatusBuilder.sentence(problem)))
-        }
         return found
     }
 

@@ -61,7 +61,6 @@ enum Metrics {
             }
         }
         snapshot.hardware?.writeHardwareMetrics(to: &page)
-        writeHooks(snapshot.hooks, to: &page)
         for job in snapshot.jobs { job.writeMetrics(snapshot.view, at: now, to: &page) }
         if let lease = node.lease { LeaseReporting.writeMetrics(lease, to: &page, at: now) }
         page.addFamily("bramble_dropped_datagrams_total", "counter", "Datagrams that were dropped, by reason.")
@@ -95,18 +94,5 @@ enum Metrics {
             "bramble_lifelines_turned_away_total", "counter",
             "Connections to the lifeline port that were closed because there was no room or they sent data.")
         page.addSample("bramble_lifelines_turned_away_total", [:], Double(lifelines.rejectedCount))
-    }
-
-    private static func writeHooks(_ hooks: HookStats, to page: inout MetricsPage) {
-        page.addFamily("bramble_hook_runs_total", "counter", "Runs of the user's hooks, by result.")
-        for kind in HookKind.allCases {
-            for result in HookResult.Outcome.names {
-                let count = hooks.counts[kind]?[result] ?? 0
-                page.addSample("bramble_hook_runs_total", ["hook": kind.key, "result": result], Double(count))
-            }
-        }
-        page.addFamily(
-            "bramble_hooks_superseded_total", "counter", "Hooks that were replaced by a later one before they ran.")
-        page.addSample("bramble_hooks_superseded_total", [:], Double(hooks.supersededCount))
     }
 }

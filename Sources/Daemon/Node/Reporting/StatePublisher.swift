@@ -18,7 +18,7 @@ final class StatePublisher {
     private let lifelines: Lifelines
     private let daemonState: DaemonState
     private var leaseChanges = LeaseChangeDetector()
-    private let mdns: MDNSService
+    private let observers: [any NodeObserver]
     private(set) var publishedAt = Instant.zero
     private var publishedMembershipRevision: UInt32 = 0
     /// The key from which the salt for visitor hashes was derived.
@@ -32,7 +32,7 @@ final class StatePublisher {
     ) {
         (self.driver, self.gossip, self.addresses) = (driver, gossip, addresses)
         (self.standardMode, self.gossipTransport, self.lifelines) = (standardMode, gossipTransport, lifelines)
-        (daemonState, mdns) = (setup.daemonState, setup.mdns)
+        (daemonState, observers) = (setup.daemonState, setup.jobs.observers)
     }
 
     /// Whether a member has changed since the last publication. A peer's drain, for example, causes no action here.
@@ -48,7 +48,11 @@ final class StatePublisher {
         let droppedDatagrams = (gossipTransport.duplicateCount, gossip.loopedBackCount, gossip.kernelDropCount)
         let lifelines = lifelines.stats
         updateMemberAddresses(of: snapshot, at: now)
-        updateMDNSAddresses(of: snapshot)
+        let floating = driver.floatingAddresses.map {
+            LocalFloatingAddress(
+                $0.ip, interface: addresses.baseInterface(of: $0.ip)?.index, isHeld: addresses.held[$0.ip] != nil)
+        }
+        for observer in observers { observer.nodeWillPublish(snapshot, addresses: floating) }
         let key = driver.node.keyRing.newest.key
         if key != visitorSaltKey {
             visitorSaltKey = key
@@ -76,26 +80,5 @@ final class StatePublisher {
     private func updateMemberAddresses(of snapshot: NodeSnapshot, at now: Instant) {
         lifelines.update(members: Set(snapshot.members.compactMap(\.address?.ip)), tag: driver.withNode { $0.leaseTag })
         gossip.update(members: driver.withNode { $0.peerAddresses }, at: now)
-    }
-
-    /// Points the cluster's mDNS name at the addresses held here, on their base interfaces. IPv6 link-local addresses
-    /// are omitted, because browsers can't use them without an interface.
-    private func updateMDNSAddresses(of snapshot: NodeSnapshot) {
-        // Older versions mistake the IPv6 form of an address for a foreign host's, and give up the name.
-        let areAllMembersRecent = snapshot.members.allSatisfy { !$0.state.isPresent || $0.info.answersTCPProbes }
-        let baseInterfaces = driver.floatingAddresses.map {
-            (ip: $0.ip, interface: addresses.baseInterface(of: $0.ip)?.index)
-        }
-        let candidates = baseInterfaces.compactMap { ip, interface in
-            interface.map { MDNSDesiredState.HeldAddress(ip: ip, interface: $0) }
-        }
-        mdns.setDesiredState(
-            MDNSDesiredState(
-                held: candidates.filter { addresses.held[$0.ip] != nil && !$0.ip.isLinkLocal },
-                floating: Set(baseInterfaces.map(\.ip)),
-                interfaces: Set(candidates.map(\.interface)),
-                unmappedInterfaces: Set(
-                    candidates.filter { !areAllMembersRecent || !$0.ip.isIPv4 && !$0.ip.isLinkLocal }.map(\.interface)))
-        )
     }
 }

@@ -38,14 +38,13 @@ enum StatusBuilder {
                 site: site, health: healthStatus(node),
                 drops: drops(snapshot, node),
                 http: httpStatus(snapshot), lights: lightStatus(snapshot),
-                hooks: HookStatus.all(snapshot.hooks, configuration.hooks, at: now), realTime: snapshot.isRealTime,
+                realTime: snapshot.isRealTime,
                 lifelines: lifelineStatus(snapshot.lifelines, of: node, names),
                 warnings: conditions.warnings))
         report.conditions = conditions.shown
         report.lease = LeaseReporting.report(node, names, at: now)
         report.services = SharingReporting.services(snapshot, node)
         report.sharing = SharingReporting.status(snapshot, node, names)
-        report.mdns = snapshot.mdnsName.map { MDNSReport($0.name, $0.status) }
         report.tunnels = TunnelStatusBuilder.status(snapshot, of: node)
         report.pairing = node.pairing.map { PairingReport($0, at: now) }
         report.cluster.keys = KeyReporting.report(node, file: snapshot.configuredKeys)

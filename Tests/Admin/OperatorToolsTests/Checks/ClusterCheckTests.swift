@@ -28,8 +28,6 @@ struct ClusterCheckTests {
         var report = SampleReports.healthy
         report.conditions = [Condition(.macConflict, "192.168.1.250", message: "Set router_id.")]
         #expect(ClusterChecks.findings(report).map(\.message) == ["Set router_id."])
-        let name = MDNSCheck.finding(MDNSReport(name: "bramble.local", state: .taken, problem: "rename it"))
-        #expect(name == Finding(severity: .warning, subject: "name", message: "rename it"))
     }
 
     @Test(

@@ -3,6 +3,7 @@ import Testing
 import Wire
 
 @testable import ControlAPI
+@testable import MDNS
 @testable import OperatorTools
 @testable import Settings
 @testable import TestSupport
@@ -29,10 +30,14 @@ struct StatusRendererTests {
         ("waiting", SampleReports.startupBlocked, TerminalInfo()),
     ]
 
+    private static func renderer(_ report: StatusReport, _ terminal: TerminalInfo) -> StatusRenderer {
+        StatusRenderer(report, terminal: terminal, featureRows: MDNSFeature.statusRow(of: report).map { [$0] } ?? [])
+    }
+
     @Test("each report looks as it should", arguments: cases.map(\.name))
     func matches(name: String) throws {
         let sample = try #require(Self.cases.first { $0.name == name })
-        let text = StatusRenderer(sample.report, terminal: sample.shape).text
+        let text = Self.renderer(sample.report, sample.shape).text
         let shown = text.split(separator: "\u{1B}", omittingEmptySubsequences: false).joined(separator: "␛")
         let path = "\(Self.directory)/\(name).txt"
         if TestFiles.isRecording { try TestFiles.write(shown, to: path) }
@@ -42,7 +47,7 @@ struct StatusRendererTests {
     @Test("no line is wider than the terminal", arguments: [40, 50, 64, 80, 200])
     func fits(width: Int) {
         for sample in Self.cases {
-            let lines = StatusRenderer(sample.report, terminal: TerminalInfo(width: width)).lines
+            let lines = Self.renderer(sample.report, TerminalInfo(width: width)).lines
             #expect(lines.allSatisfy { $0.count <= width }, "\(sample.name)")
         }
     }

@@ -37,6 +37,8 @@ struct Layer: Sendable {
         .feature("SystemUpdates", folder: "Updates", others: ["FoundationEssentials"]),
         .feature("Alerts", others: ["FoundationEssentials"]),
         .feature("Mirrors"),
+        .feature("Hooks", others: ["SystemPackage"]),
+        .feature("MDNS"),
         .feature("Drill"),
         .feature("Visitors", others: ["NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL"]),
         .feature("DNS"),

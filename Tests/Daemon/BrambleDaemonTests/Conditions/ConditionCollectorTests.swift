@@ -74,7 +74,6 @@ struct ConditionCollectorTests {
         #expect(codes { $0.node?.health.cannotWrite = true } == [.cardReadOnly])
         #expect(codes { $0.limitations = ["No."] } == [.nodeLimited])
         #expect(snapshot().node.map { AppConditions.stopped("shop", on: $0).code } == .appStopped)
-        #expect(codes { $0.mdnsName = ("bramble", .conflict(with: [Self.ip])) } == [.nameTaken])
         #expect(codes { $0.node?.siteAccess = .settingsDamaged } == [.settingsDamaged])
         let weak = records(HardwareProblems([.undervoltage]), .hardware(of: Self.oak))
         #expect(codes { $0.node?.records = weak } == [.undervoltage])
