@@ -406,7 +406,9 @@ let tests: [Target] = [
         path: "Tests/Platform/CertificatesTests", swiftSettings: standard),
     .testTarget(
         name: "SiteCertificatesTests",
-        dependencies: ["SiteCertificates", "Homes", "Outside", "ClusterState", "Wire", crypto, x509],
+        dependencies: [
+            "SiteCertificates", "CTestStartup", "Alerting", "Homes", "Outside", "ClusterState", "Wire", crypto, x509,
+        ],
         path: "Tests/Features/SiteCertificatesTests", swiftSettings: standard),
     .testTarget(
         name: "SiteRulesTests", dependencies: ["SiteRules"], path: "Tests/Core/SiteRulesTests", swiftSettings: standard),

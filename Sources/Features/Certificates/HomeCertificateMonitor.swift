@@ -28,13 +28,17 @@ struct HomeCertificateMonitor: Job {
     }
 
     func conditions(_ view: NodeView, at now: Instant) -> [Condition] {
-        guard let homes = context.homes.linked, !homes.own.isRemoved, !homes.others.isEmpty, let node = view.node else {
-            return []
+        guard let homes = context.homes.linked, !homes.own.isRemoved, !homes.others.isEmpty else { return [] }
+        return Self.conditions(of: homes.others, in: view.node?.records ?? SharedRecords(), own: ownReport)
+    }
+
+    /// Warns about the homes whose last report is worse than this home's.
+    static func conditions(of homes: [Home], in records: SharedRecords, own: HomeCertificate) -> [Condition] {
+        let time = ACMEWorker.unixTime
+        return homes.compactMap {
+            records[HomeCertificate.key(for: $0.id)]?.warning(about: $0.name, own: own, at: time)
         }
-        let (own, time) = (ownReport, ACMEWorker.unixTime)
-        return homes.others
-            .compactMap { node.records[HomeCertificate.key(for: $0.id)]?.warning(about: $0.name, own: own, at: time) }
-            .map { Condition(.homeCertificate, message: $0) }
+        .map { Condition(.homeCertificate, message: $0) }
     }
 
     private var ownReport: HomeCertificate {

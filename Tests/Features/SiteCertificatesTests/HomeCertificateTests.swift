@@ -1,3 +1,4 @@
+import Alerting
 import ClusterState
 import Homes
 import Testing
@@ -62,5 +63,22 @@ struct HomeCertificateTests {
         history.failedNames = [FailedName("a.org", .validationFailed, detail: "")]
         history = history.recordingFailedNames(retryAfter: nil, at: 0).postponing(.homeUnreachable, "", at: 300)
         #expect(!isOrdered(at: 6 * 3600 - 1) && isOrdered(at: 6 * 3600) && isOrdered(at: 300, answering: ["a"]))
+    }
+
+    @Test("another home's problem is a condition")
+    func condition() throws {
+        let identities = try [1, 2].map { try #require(HomeIdentity(privateKey: [UInt8](repeating: $0, count: 32))) }
+        let secret = InvitationSecret([UInt8](repeating: 9, count: 16))
+        var editor = HomeEditor(StoredHomes(), spareIdentity: identities[0])
+        _ = try editor.invite(
+            Invitation(secret: secret, name: "parents", role: .full, guestAddresses: [], createdAt: 0, lifetime: 60),
+            addresses: [try #require(HomeAddress("www.example.org"))])
+        _ = try editor.admit(identities[1].publicKey, addresses: [], with: secret)
+        var replica = RecordReplica(node: NodeID(high: 1, low: 0), keyFingerprint: 1)
+        replica.write(
+            HomeCertificate(isConfigured: true, problem: "No."), to: HomeCertificate.key(for: identities[1].id))
+        let found = HomeCertificateMonitor.conditions(
+            of: editor.stored.linked?.others ?? [], in: replica.records, own: HomeCertificate(isConfigured: true))
+        #expect(found.map(\.code) == [.homeCertificate])
     }
 }
