@@ -42,7 +42,7 @@ struct BackupKey: ParsableCommand {
     }
 
     func run() throws {
-        let report = try send(new ? replacement() : BackupRequest(saved ? .confirmKey : .showKey))
+        let report = try options.send(request(), timeout: BackupRequest.timeout)
         if json { return try Output.writeJSON(report, failure: nil) }
         guard let text = report.fileText else {
             return Output.writeMessage(
@@ -56,8 +56,10 @@ struct BackupKey: ParsableCommand {
                 + "with `sudo bramble backup key --saved`.")
     }
 
-    private func replacement() throws -> BackupRequest {
-        guard let fingerprint = try send(BackupRequest(.keyStatus)).fingerprint else { return BackupRequest(.showKey) }
+    private func request() throws -> BackupRequest {
+        guard new else { return BackupRequest(saved ? .confirmKey : .showKey) }
+        let status = try options.send(BackupRequest(.keyStatus), timeout: BackupRequest.timeout)
+        guard let fingerprint = status.fingerprint else { return BackupRequest(.showKey) }
         let warning =
             "The cluster would forget its recovery key \(TerminalText.escape(fingerprint)). Your earlier backups only "
             + "open with that one, so keep it. Nightly backups would wait until you confirm that the new key is saved."
@@ -68,9 +70,5 @@ struct BackupKey: ParsableCommand {
             throw Output.report(ValidationError("nothing was changed."))
         }
         return BackupRequest(.replaceKey, fingerprint: fingerprint)
-    }
-
-    private func send(_ request: BackupRequest) throws -> RecoveryKeyReport {
-        try options.send(request, timeout: BackupRequest.timeout)
     }
 }

@@ -13,25 +13,6 @@ final class BackupDecoder {
         do { age = try AgeProcess(.decrypt, identity: key.secret) } catch { throw BackupError(error) }
     }
 
-    /// Reads a whole backup from `next`, which returns nil at its end, and passes each part to `handle`.
-    ///
-    /// Both closures run on a thread of their own, and may block. Throws a `BackupError`, or what they throw.
-    static func read(
-        with key: RecoveryKey, from next: () async throws -> [UInt8]?,
-        handle: (BackupReader.Event) async throws -> Void = { _ in }
-    ) async throws -> BackupSummary {
-        try await BlockingThread.run(name: "bramble-backup") {
-            let decoder = try BackupDecoder(key: key)
-            while let bytes = try await next() {
-                try Task.checkCancellation()
-                for event in try decoder.read(bytes[...]) { try await handle(event) }
-            }
-            let (events, summary) = try decoder.finish()
-            for event in events { try await handle(event) }
-            return summary
-        }
-    }
-
     /// Takes the next encrypted bytes, and returns the parts that have been decrypted meanwhile.
     func read(_ bytes: ArraySlice<UInt8>) throws(BackupError) -> [BackupReader.Event] {
         try envelope.check(bytes)

@@ -15,7 +15,7 @@ struct NightlyReport {
     private static let maxSkew: UInt64 = 60
 
     var status: NightlyStatus {
-        var status = NightlyStatus(phase, destination: settings.displayName(of: settings.destination))
+        var status = NightlyStatus(phase, destination: settings.displayName(of: settings.place))
         (status.node, status.lastGood, status.ageSeconds) = (state.running?.nodeName, state.lastGood, age)
         (status.problem, status.attempts) = (problem, state.attempts)
         return status

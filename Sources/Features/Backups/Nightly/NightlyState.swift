@@ -58,7 +58,7 @@ struct NightlyState: Codable, Hashable, Sendable {
     /// Computes `target`, with FNV-1a.
     static func target(of settings: BackupSettings, key: RecoveryKey) -> UInt32 {
         let endpoint = settings.destination == .bucket ? settings.bucket.endpoint : ""
-        let text = "\(key.fingerprint) \(endpoint) \(settings.displayName(of: settings.destination))"
+        let text = "\(key.fingerprint) \(endpoint) \(settings.displayName(of: settings.place))"
         return text.utf8.reduce(2_166_136_261) { ($0 ^ UInt32($1)) &* 16_777_619 }
     }
 

@@ -44,17 +44,9 @@ extension NightlyStore {
 }
 
 extension BackupSettings {
-    /// Where backups go; nil if there is no nightly backup.
-    var place: NightlyRequest.Place? { .init(rawValue: destination.rawValue) }
-
-    /// Names a place in messages.
-    func displayName(of place: NightlyRequest.Place) -> String {
-        displayName(of: Destination(rawValue: place.rawValue) ?? .off)
-    }
-
     /// Returns this node's access to a place. Throws if its settings are incomplete.
     func store(at place: NightlyRequest.Place) throws(BackupError) -> any NightlyStore {
-        let missing = missingKeys(for: Destination(rawValue: place.rawValue) ?? .off)
+        let missing = missingKeys(for: place)
         guard missing.isEmpty else { throw .failed("Set \(HumanFormat.list(missing)) under [backup] first.") }
         switch place {
         case .stick: return VolumeStore(volume: BackupVolume(.stick))

@@ -30,19 +30,22 @@ struct BackupSettings: Hashable, Sendable {
     /// For how many weeks a backup is kept.
     var weekly = 4
 
-    /// The keys that a destination needs, and that aren't set.
-    func missingKeys(for destination: Destination) -> [String] {
-        switch destination {
-        case .off, .stick: []
+    /// Where backups go; nil if there is no nightly backup.
+    var place: NightlyRequest.Place? { .init(rawValue: destination.rawValue) }
+
+    /// The keys that a place needs, and that aren't set.
+    func missingKeys(for place: NightlyRequest.Place?) -> [String] {
+        switch place {
+        case nil, .stick: []
         case .folder: folder.isEmpty ? ["folder"] : []
         case .bucket: bucket.problems(needsKey: true).map(\.0)
         }
     }
 
-    /// Names a destination in messages: `the USB stick`, `the folder /mnt/nas`, `s3://backups/`.
-    func displayName(of destination: Destination) -> String {
-        switch destination {
-        case .off, .stick: "the USB stick"
+    /// Names a place in messages: `the USB stick`, `the folder /mnt/nas`, `s3://backups/`.
+    func displayName(of place: NightlyRequest.Place?) -> String {
+        switch place {
+        case nil, .stick: "the USB stick"
         case .folder: "the folder \(TerminalText.escape(folder))"
         case .bucket: TerminalText.escape(bucket.displayName)
         }
@@ -87,7 +90,7 @@ extension BackupSettings {
     /// These are warnings, so that the keys can be set one at a time.
     func validate(_ reader: inout SettingReader) {
         guard !reader.hasErrors(in: "backup.") else { return }
-        let missing = missingKeys(for: destination)
+        let missing = missingKeys(for: place)
         if !missing.isEmpty {
             let problem = SettingProblem(
                 "doesn't work without \(HumanFormat.list(missing))", advice: "Set that under [backup].")
