@@ -1,4 +1,5 @@
 internal import ClusterState
+internal import FeatureKit
 internal import Glibc
 internal import Outside
 
@@ -7,9 +8,10 @@ enum ACMEHTTPTransport {
     private static let timeout = Duration.seconds(60)
     private static let maxResponseSize = 256 << 10
 
-    /// Returns a transport that uses `http`.
-    static func make(over http: any OutsideHTTPTransport) -> ACMETransport {
-        { (request) async throws(ACMEError) in try await send(request, over: http) }
+    /// Returns a transport with its own HTTP client.
+    static func make() -> ACMETransport {
+        let http = OutsideHTTPClient.forDaemon()
+        return { (request) async throws(ACMEError) in try await send(request, over: http) }
     }
 
     private static func send(

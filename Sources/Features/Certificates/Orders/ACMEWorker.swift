@@ -66,9 +66,7 @@ struct ACMEWorker: Sendable {
     /// Returns false if replication fails.
     private func refreshRenewalInfo(_ issuance: Issuance, at time: Int64) async -> Bool {
         guard let issued = issuance.issued else { return true }
-        let window = try? await withTransport { (send) async throws(ACMEError) in
-            try await RenewalWindow(of: issued, transport: send)
-        }
+        let window = try? await RenewalWindow(of: issued, transport: ACMEHTTPTransport.make())
         let retryAfter = window == nil ? Self.renewalInfoRetrySeconds : window?.retryAfter
         let renewalInfo = IssuanceSchedule(issuance, for: desiredCertificate).updatedRenewalInfo(
             window: window?.period, retryAfter: retryAfter, at: time)
@@ -132,30 +130,22 @@ struct ACMEWorker: Sendable {
         }
     }
 
-    /// Runs `body` with an HTTP client for the ACME server.
-    private func withTransport<Result: Sendable>(
-        _ body: (@escaping ACMETransport) async throws(ACMEError) -> Result
-    ) async throws(ACMEError) -> Result {
-        try await body(ACMEHTTPTransport.make(over: OutsideHTTPClient.forDaemon()))
-    }
-
     /// Sends the ACME requests of one step: register the account, create the order or finalize it.
     private func sendRequests(
         _ step: RenewalSchedule.Step, _ account: Issuance.Account, _ issuance: Issuance,
         _ solver: any ACMEChallengeSolver
     ) async throws(ACMEError) -> Outcome {
-        try await withTransport { (send) async throws(ACMEError) -> Outcome in
-            var client = try await ACMEClient(account, accountOptions: accountOptions, solver: solver, transport: send)
-            if step == .finalize, let order = issuance.order { return .issued(try await client.completeOrder(order)) }
-            if step == .order {
-                let names = issuance.history(for: desiredCertificate).namesToOrder
-                return .ordered(
-                    try await client.createOrder(desiredCertificate, names: names, replacing: issuance.issued),
-                    client.account)
-            }
-            try await client.registerAccount()
-            return .registered(client.account)
+        var client = try await ACMEClient(
+            account, accountOptions: accountOptions, solver: solver, transport: ACMEHTTPTransport.make())
+        if step == .finalize, let order = issuance.order { return .issued(try await client.completeOrder(order)) }
+        if step == .order {
+            let names = issuance.history(for: desiredCertificate).namesToOrder
+            return .ordered(
+                try await client.createOrder(desiredCertificate, names: names, replacing: issuance.issued),
+                client.account)
         }
+        try await client.registerAccount()
+        return .registered(client.account)
     }
 
     /// Writes a step's outcome to the shared records. Returns false if replication fails.
