@@ -55,23 +55,35 @@ func feature(
 let features: [Target] = [
     feature("Hooks", dependencies: ["VRRP", system]),
     feature("MDNS"),
-    feature("Telemetry", dependencies: ["Balancing", "VRRP"]),
-    feature("Apps", dependencies: ["Backups", "Homes", "ReverseProxy", "Balancing"]),
-    feature("Internet", dependencies: ["Homes", "VRRP"]),
-    feature("SiteCertificates", folder: "Certificates", dependencies: ["Certificates", "Homes", x509]),
-    feature("DNS", dependencies: ["Homes"]),
-    feature("Alerts", dependencies: ["Homes"]),
+    feature(
+        "Telemetry", dependencies: ["Balancing", "VRRP"],
+        pages: ["index.js", "chart.js", "list.js", "page.js", "traffic.js"]),
+    feature(
+        "Apps", dependencies: ["Backups", "Homes", "ReverseProxy", "Balancing"],
+        pages: ["index.js", "advice-rules.js", "app.js", "page.js", "statistics.js"]),
+    feature(
+        "Internet", dependencies: ["Homes", "VRRP"],
+        pages: ["index.js", "advice-rules.js", "check.js", "router.js", "settings.js"]),
+    feature(
+        "SiteCertificates", folder: "Certificates", dependencies: ["Certificates", "Homes", x509],
+        pages: ["index.js", "advice-rules.js", "guide.js", "settings.js"]),
+    feature("DNS", dependencies: ["Homes"], pages: ["index.js", "advice-rules.js", "settings.js"]),
+    feature("Alerts", dependencies: ["Homes"], pages: ["index.js", "advice-rules.js", "settings.js"]),
     feature("Visitors", dependencies: ["Internet", "Balancing", nioCore, nioPosix, nioHTTP1, nioSSL]),
-    feature("Drill", dependencies: ["Visitors"]),
+    feature("Drill", dependencies: ["Visitors"], pages: ["index.js", "advice-rules.js", "drill.js"]),
     feature(
         "HomeLinking", folder: "Homes", dependencies: ["HomeLink", "Exchange", "ReverseProxy"],
-        exclude: ["Link", "Logic"]),
+        exclude: ["Link", "Logic"], pages: ["index.js", "advice-rules.js", "guide.js", "settings.js"]),
     feature(
         "BackupRestore", folder: "Backups", dependencies: ["Backups", "Exchange", "Archives", system],
-        exclude: ["Logic"]),
+        exclude: ["Logic"],
+        pages: [
+            "index.js", "advice-rules.js", "download.js", "key.js", "page.js", "places.js", "preview.js", "restore.js",
+            "staging.js", "waiting.js",
+        ]),
     feature(
         "SystemUpdates", folder: "Updates", dependencies: ["Updates", "Backups", "Exchange", "VRRP"],
-        exclude: ["Logic"]),
+        exclude: ["Logic"], pages: ["index.js", "advice-rules.js", "bundle.js", "page.js", "state.js"]),
     feature(
         "DeploySources", folder: "Sources",
         dependencies: ["Deploying", "Backups", "HomeLink", "HTTPCore", "Archives", "SiteRules", system],
@@ -80,7 +92,7 @@ let features: [Target] = [
         "Mirrors", dependencies: ["DeploySources", "BackupRestore"],
         pages: ["index.js", "advice-rules.js", "cards.js", "settings.js", "style.css"]),
     feature("Cards", dependencies: ["CYAML", system, subprocess]),
-    feature("Maintenance", dependencies: ["Archives", "Registry", system]),
+    feature("Maintenance", dependencies: ["Archives", "Registry", system], pages: ["viewer.js"]),
 ]
 
 /// A target imports only what stands below it here: arrows point down.

@@ -78,6 +78,8 @@ def test_the_dashboard_knows_each_page_and_action_of_a_fix():
     assert {"nodes", "alerts", "mirrors"} <= set(re.findall(r'Self\(\s*"(\w+)"', declarations)) <= \
         set(evaluate("Object.keys(advice.allPlaces())"))
     handled = re.findall(r'case "(\w+)":', (WEB / "conditions/fix.js").read_text(encoding="utf-8"))
+    for index in (path for web in FEATURES for path in web.glob("index.js")):
+        handled += re.findall(r"(\w+):", "".join(re.findall(r"fixes: \{(.*)\}", index.read_text(encoding="utf-8"))))
     assert cases_of("Action") == {"open", *handled}
 
 

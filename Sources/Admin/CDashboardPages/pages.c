@@ -16,6 +16,8 @@ static const dashboard_file files[] = {
 #embed "web/advice.js"
     NEXT("api.js")
 #embed "web/api.js"
+    NEXT("app-state.js")
+#embed "web/app-state.js"
     NEXT("bookmark.js")
 #embed "web/bookmark.js"
     NEXT("bramble.svg")
@@ -32,62 +34,22 @@ static const dashboard_file files[] = {
 #embed "web/index.html"
     NEXT("main.js")
 #embed "web/main.js"
-    NEXT("pages/apps.js")
-#embed "web/pages/apps.js"
-    NEXT("pages/apps/app.js")
-#embed "web/pages/apps/app.js"
-    NEXT("pages/apps/state.js")
-#embed "web/pages/apps/state.js"
-    NEXT("pages/apps/statistics.js")
-#embed "web/pages/apps/statistics.js"
-    NEXT("pages/backups.js")
-#embed "web/pages/backups.js"
-    NEXT("pages/backups/download.js")
-#embed "web/pages/backups/download.js"
-    NEXT("pages/backups/key.js")
-#embed "web/pages/backups/key.js"
-    NEXT("pages/backups/places.js")
-#embed "web/pages/backups/places.js"
-    NEXT("pages/backups/preview.js")
-#embed "web/pages/backups/preview.js"
-    NEXT("pages/backups/restore.js")
-#embed "web/pages/backups/restore.js"
-    NEXT("pages/backups/staging.js")
-#embed "web/pages/backups/staging.js"
-    NEXT("pages/backups/waiting.js")
-#embed "web/pages/backups/waiting.js"
     NEXT("pages/deploy/parts.js")
 #embed "web/pages/deploy/parts.js"
-    NEXT("pages/events.js")
-#embed "web/pages/events.js"
-    NEXT("pages/events/list.js")
-#embed "web/pages/events/list.js"
     NEXT("pages/guides.css")
 #embed "web/pages/guides.css"
     NEXT("pages/guides.js")
 #embed "web/pages/guides.js"
-    NEXT("pages/guides/home.js")
-#embed "web/pages/guides/home.js"
     NEXT("pages/guides/list.js")
 #embed "web/pages/guides/list.js"
-    NEXT("pages/guides/name.js")
-#embed "web/pages/guides/name.js"
-    NEXT("pages/guides/router.js")
-#embed "web/pages/guides/router.js"
     NEXT("pages/guides/steps.js")
 #embed "web/pages/guides/steps.js"
-    NEXT("pages/guides/tunnel.js")
-#embed "web/pages/guides/tunnel.js"
-    NEXT("pages/logs/viewer.js")
-#embed "web/pages/logs/viewer.js"
     NEXT("pages/nodes.css")
 #embed "web/pages/nodes.css"
     NEXT("pages/nodes.js")
 #embed "web/pages/nodes.js"
     NEXT("pages/nodes/actions.js")
 #embed "web/pages/nodes/actions.js"
-    NEXT("pages/nodes/drill.js")
-#embed "web/pages/nodes/drill.js"
     NEXT("pages/nodes/joining.js")
 #embed "web/pages/nodes/joining.js"
     NEXT("pages/nodes/members.js")
@@ -100,30 +62,20 @@ static const dashboard_file files[] = {
 #embed "web/pages/overview.js"
     NEXT("pages/overview/addresses.js")
 #embed "web/pages/overview/addresses.js"
-    NEXT("pages/overview/chart.js")
-#embed "web/pages/overview/chart.js"
     NEXT("pages/overview/lights.js")
 #embed "web/pages/overview/lights.js"
     NEXT("pages/overview/pis.js")
 #embed "web/pages/overview/pis.js"
     NEXT("pages/overview/summary.js")
 #embed "web/pages/overview/summary.js"
-    NEXT("pages/overview/traffic.js")
-#embed "web/pages/overview/traffic.js"
     NEXT("pages/settings.css")
 #embed "web/pages/settings.css"
     NEXT("pages/settings.js")
 #embed "web/pages/settings.js"
-    NEXT("pages/settings/alerts.js")
-#embed "web/pages/settings/alerts.js"
-    NEXT("pages/settings/certificates.js")
-#embed "web/pages/settings/certificates.js"
     NEXT("pages/settings/control.js")
 #embed "web/pages/settings/control.js"
     NEXT("pages/settings/differences.js")
 #embed "web/pages/settings/differences.js"
-    NEXT("pages/settings/dns.js")
-#embed "web/pages/settings/dns.js"
     NEXT("pages/settings/entries.js")
 #embed "web/pages/settings/entries.js"
     NEXT("pages/settings/entry-forms.js")
@@ -134,12 +86,8 @@ static const dashboard_file files[] = {
 #embed "web/pages/settings/general.js"
     NEXT("pages/settings/history.js")
 #embed "web/pages/settings/history.js"
-    NEXT("pages/settings/homes.js")
-#embed "web/pages/settings/homes.js"
     NEXT("pages/settings/keep.js")
 #embed "web/pages/settings/keep.js"
-    NEXT("pages/settings/outside.js")
-#embed "web/pages/settings/outside.js"
     NEXT("pages/settings/passwords.js")
 #embed "web/pages/settings/passwords.js"
     NEXT("pages/settings/private.js")
@@ -158,8 +106,6 @@ static const dashboard_file files[] = {
 #embed "web/pages/settings/tokens.js"
     NEXT("pages/settings/toml.js")
 #embed "web/pages/settings/toml.js"
-    NEXT("pages/settings/tunnels.js")
-#embed "web/pages/settings/tunnels.js"
     NEXT("pages/sites.css")
 #embed "web/pages/sites.css"
     NEXT("pages/sites.js")
@@ -176,12 +122,6 @@ static const dashboard_file files[] = {
 #embed "web/pages/start.css"
     NEXT("pages/start.js")
 #embed "web/pages/start.js"
-    NEXT("pages/updates.js")
-#embed "web/pages/updates.js"
-    NEXT("pages/updates/bundle.js")
-#embed "web/pages/updates/bundle.js"
-    NEXT("pages/updates/state.js")
-#embed "web/pages/updates/state.js"
     NEXT("pasted.js")
 #embed "web/pasted.js"
     NEXT("router.js")
@@ -230,6 +170,8 @@ static const dashboard_file files[] = {
 #embed "web/ui/tokens.css"
     NEXT("upload.js")
 #embed "web/upload.js"
+    NEXT("upload/box.js")
+#embed "web/upload/box.js"
     NEXT("upload/hashes.js")
 #embed "web/upload/hashes.js"
     NEXT("upload/progress.js")

@@ -12,6 +12,13 @@ package enum AlertsFeature: Feature {
     package static var statusFields: [any AnyStatusField] { [StatusField.alerts] }
     package static var commands: [any ParsableCommand.Type] { [AlertCommand.self] }
 
+    package static var pages: [String: [UInt8]] {
+        [
+            "index.js": PackageResources.index_js, "advice-rules.js": PackageResources.advice_rules_js,
+            "settings.js": PackageResources.settings_js,
+        ]
+    }
+
     package static func makeJobs(_ context: any FeatureContext) -> [any Job] { [AlertJob(context)] }
 
     package static func outsideServers(in configuration: Configuration) -> [String] {

@@ -14,6 +14,14 @@ package enum AppsFeature: Feature {
     package static var conditions: [Condition.Code] { [.appDegraded, .appRejected, .appStopped] }
     package static var commands: [any ParsableCommand.Type] { [AppCommand.self] }
 
+    package static var pages: [String: [UInt8]] {
+        [
+            "index.js": PackageResources.index_js, "advice-rules.js": PackageResources.advice_rules_js,
+            "app.js": PackageResources.app_js, "page.js": PackageResources.page_js,
+            "statistics.js": PackageResources.statistics_js,
+        ]
+    }
+
     package static func makeJobs(_ context: any FeatureContext) -> [any Job] {
         let monitor = AppHealthMonitor(context)
         let deployer = ProgramDeployer(context, healthMonitor: monitor)

@@ -34,6 +34,16 @@ package enum BackupsFeature: Feature {
         [StatusField.backup, StatusField.restore, StatusField.cardWarnings]
     }
 
+    package static var pages: [String: [UInt8]] {
+        [
+            "index.js": PackageResources.index_js, "advice-rules.js": PackageResources.advice_rules_js,
+            "download.js": PackageResources.download_js, "key.js": PackageResources.key_js,
+            "page.js": PackageResources.page_js, "places.js": PackageResources.places_js,
+            "preview.js": PackageResources.preview_js, "restore.js": PackageResources.restore_js,
+            "staging.js": PackageResources.staging_js, "waiting.js": PackageResources.waiting_js,
+        ]
+    }
+
     package static func makeJobs(_ context: any FeatureContext) -> [any Job] {
         let recorder = CardStateRecorder(context)
         let (creator, restore) = (BackupCreator(context, recorder: recorder), RestoreJob(context, recorder: recorder))

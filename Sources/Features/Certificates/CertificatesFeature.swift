@@ -13,6 +13,13 @@ package enum CertificatesFeature: Feature {
         [("certificate.json", GetCertificate())]
     }
 
+    package static var pages: [String: [UInt8]] {
+        [
+            "index.js": PackageResources.index_js, "advice-rules.js": PackageResources.advice_rules_js,
+            "guide.js": PackageResources.guide_js, "settings.js": PackageResources.settings_js,
+        ]
+    }
+
     package static func makeJobs(_ context: any FeatureContext) -> [any Job] {
         let manager = CertificateManager(context)
         return [

@@ -10,6 +10,14 @@ package enum DNSFeature: Feature {
     package static let name = "dns"
     package static var statusFields: [any AnyStatusField] { [StatusField.dns] }
     package static var commands: [any ParsableCommand.Type] { [DNSCommand.self] }
+
+    package static var pages: [String: [UInt8]] {
+        [
+            "index.js": PackageResources.index_js, "advice-rules.js": PackageResources.advice_rules_js,
+            "settings.js": PackageResources.settings_js,
+        ]
+    }
+
     package static func makeJobs(_ context: any FeatureContext) -> [any Job] { [DNSJob(context)] }
 
     package static func statusRow(of report: StatusReport) -> (label: String, text: String)? {

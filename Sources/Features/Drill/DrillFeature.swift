@@ -10,5 +10,12 @@ package enum DrillFeature: Feature {
     package static var dependencies: [any Feature.Type] { [VisitorsFeature.self] }
     package static var commands: [any ParsableCommand.Type] { [DrillCommand.self] }
 
+    package static var pages: [String: [UInt8]] {
+        [
+            "index.js": PackageResources.index_js, "advice-rules.js": PackageResources.advice_rules_js,
+            "drill.js": PackageResources.drill_js,
+        ]
+    }
+
     package static func makeJobs(_ context: any FeatureContext) -> [any Job] { [DrillJob(context)] }
 }

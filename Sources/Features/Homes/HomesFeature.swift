@@ -13,6 +13,13 @@ package enum HomesFeature: Feature {
     package static var statusFields: [any AnyStatusField] { [StatusField.homes] }
     package static var commands: [any ParsableCommand.Type] { [HomeCommand.self] }
 
+    package static var pages: [String: [UInt8]] {
+        [
+            "index.js": PackageResources.index_js, "advice-rules.js": PackageResources.advice_rules_js,
+            "guide.js": PackageResources.guide_js, "settings.js": PackageResources.settings_js,
+        ]
+    }
+
     package static func makeJobs(_ context: any FeatureContext) -> [any Job] {
         let (working, upstreams, sync) = (WorkingHomeJob(context), UpstreamJob(context), SyncJob(context))
         return [LinkJob(LinkContext(context, users: [working, upstreams, sync])), working, upstreams, sync]

@@ -19,6 +19,14 @@ package enum InternetFeature: OutsideCheckCommand {
     package static var conditions: [Condition.Code] { [.publicAddress] }
     package static var statusFields: [any AnyStatusField] { [StatusField.forwarding] }
 
+    package static var pages: [String: [UInt8]] {
+        [
+            "index.js": PackageResources.index_js, "advice-rules.js": PackageResources.advice_rules_js,
+            "check.js": PackageResources.check_js, "router.js": PackageResources.router_js,
+            "settings.js": PackageResources.settings_js,
+        ]
+    }
+
     package static func makeJobs(_ context: any FeatureContext) -> [any Job] {
         let forwarder = PortForwarder(node: context.node, logger: context.logger)
         let monitor = PublicAddressMonitor(forwarder: forwarder, node: context.node, logger: context.logger)

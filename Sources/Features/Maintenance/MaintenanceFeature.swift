@@ -8,6 +8,12 @@ package enum MaintenanceFeature: Feature {
     package static let name = "maintenance"
     package static var commands: [any ParsableCommand.Type] { [Logs.self, Support.self, Reboot.self, Poweroff.self] }
 
+    package static var pages: [String: [UInt8]] {
+        [
+            "viewer.js": PackageResources.viewer_js
+        ]
+    }
+
     package static func makeJobs(_ context: any FeatureContext) -> [any Job] {
         let power = PowerCommand(context)
         return [MaintenanceJob(context: context, power: power), ButtonJob(context: context, power: power)]

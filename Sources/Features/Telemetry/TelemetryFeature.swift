@@ -14,5 +14,13 @@ package enum TelemetryFeature: Feature {
         ]
     }
 
+    package static var pages: [String: [UInt8]] {
+        [
+            "index.js": PackageResources.index_js, "chart.js": PackageResources.chart_js,
+            "list.js": PackageResources.list_js, "page.js": PackageResources.page_js,
+            "traffic.js": PackageResources.traffic_js,
+        ]
+    }
+
     package static func makeJobs(_ context: any FeatureContext) -> [any Job] { [TelemetryJob(context)] }
 }

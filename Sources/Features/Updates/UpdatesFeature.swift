@@ -12,6 +12,14 @@ package enum UpdatesFeature: Feature {
     package static var statusFields: [any AnyStatusField] { [StatusField.update] }
     package static var commands: [any ParsableCommand.Type] { [Update.self] }
 
+    package static var pages: [String: [UInt8]] {
+        [
+            "index.js": PackageResources.index_js, "advice-rules.js": PackageResources.advice_rules_js,
+            "bundle.js": PackageResources.bundle_js, "page.js": PackageResources.page_js,
+            "state.js": PackageResources.state_js,
+        ]
+    }
+
     package static func makeJobs(_ context: any FeatureContext) -> [any Job] {
         let bundles = BundleService(context)
         let updates = UpdateJob(context, bundles: bundles)

@@ -15,9 +15,24 @@
  */
 
 /**
+ * A page, a section of the page Settings, or a guide.
+ * @typedef {object} View
+ * @property {string} name its segment in the URL's fragment
+ * @property {string} title
+ * @property {(page: import("./router.js").Page) => unknown} show
+ */
+
+/**
  * @typedef {object} Extension
  * @property {number} order where several features add to one list, lower numbers come first
  * @property {import("./advice-rules.js").Advice} [advice]
+ * @property {View & {icon: import("./ui/icons.js").IconName, adminOnly?: boolean}} [page] in the navigation
+ * @property {View} [settingsPage]
+ * @property {View & {icon: import("./ui/icons.js").IconName, text: string}} [guide]
+ * @property {Record<string, () => unknown>} [fixes] what the button of a condition does, by the action's name in Fix.swift
+ * @property {(signal: AbortSignal) => Child} [overviewCard]
+ * @property {() => Child} [nodesButton] in the header of the page Nodes, for the admin
+ * @property {(signal: AbortSignal) => Child} [restoreView] for a new cluster that starts from a backup
  * @property {Record<string, Section>} [sections] by their names in bramble.toml
  * @property {Record<string, {icon: import("./ui/icons.js").IconName, group: string}>} [events] by kind; `group` is the label of a filter
  * @property {string} [credentials] its name in the list of the credentials that a following home can get

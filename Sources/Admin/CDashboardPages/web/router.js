@@ -1,4 +1,5 @@
 // Shows the page that the URL's fragment names, such as "#/sites/example.org?tab=releases".
+import { extensions } from "./extensions.js";
 import { session } from "./session.js";
 import { button, emptyState, errorState, h, isAbort, update } from "./ui/index.js";
 
@@ -11,22 +12,29 @@ import { button, emptyState, errorState, h, isAbort, update } from "./ui/index.j
  * @property {AbortSignal} signal aborts when the user leaves; pass it to `subscribe`, `every` and GET requests
  */
 
+/** @typedef {{name: string, title: string, icon?: import("./ui/icons.js").IconName, adminOnly?: boolean, show?: (page: Page) => unknown}} Entry */
+
 /**
- * The pages; those with an icon are in the navigation.
- * @type {{name: string, title: string, icon?: import("./ui/icons.js").IconName, adminOnly?: boolean}[]}
+ * The frame's pages, each a module in `pages/`. Those with an icon are in the navigation.
+ * @type {Entry[]}
  */
-export const pages = [
+const framePages = [
   { name: "overview", title: "Overview", icon: "overview" },
   { name: "sites", title: "Sites", icon: "globe" },
-  { name: "apps", title: "Apps", icon: "box" },
   { name: "nodes", title: "Nodes", icon: "chip" },
-  { name: "events", title: "Events", icon: "list" },
-  { name: "updates", title: "Updates", icon: "download" },
-  { name: "backups", title: "Backups", icon: "archive", adminOnly: true },
   { name: "settings", title: "Settings", icon: "settings", adminOnly: true },
   { name: "guides", title: "Guides", adminOnly: true },
   { name: "start", title: "Make it yours", adminOnly: true },
 ];
+
+/** The order of the navigation. Other pages go where "*" is. */
+const order = ["overview", "sites", "apps", "nodes", "events", "updates", "backups", "*", "settings"];
+
+/** @param {Entry} entry */
+const rank = ({ name }) => order.indexOf(order.includes(name) ? name : "*");
+
+/** @returns {Entry[]} those of the frame and of the features */
+export const pages = () => [...framePages, ...extensions.flatMap(({ page }) => page ?? [])].sort((one, other) => rank(one) - rank(other));
 
 /**
  * The fragment for these path segments.
@@ -55,7 +63,7 @@ function parseFragment() {
 /** @param {string} name @returns {Promise<{show: (page: Page) => unknown}>} */
 const importPage = (name) => import(`./pages/${name}.js`);
 
-/** @param {Page} page @param {(typeof pages)[number] | undefined} entry */
+/** @param {Page} page @param {Entry | undefined} entry */
 async function showPage(page, entry) {
   const heading = h("h1", { class: "visually-hidden" }, entry?.title ?? "Not found");
   const actions = button("Go to the overview", { href: "#/" });
@@ -65,8 +73,8 @@ async function showPage(page, entry) {
     return update(page.root, heading, emptyState({ icon: "lock", title: "This page is for the admin", text, actions }));
   }
   try {
-    const module = await importPage(entry.name);
-    if (!page.signal.aborted) await module.show(page);
+    const show = entry.show ?? (await importPage(entry.name)).show;
+    if (!page.signal.aborted) await show(page);
   } catch (error) {
     if (!isAbort(error)) update(page.root, heading, errorState(error, () => location.reload()));
   }
@@ -83,7 +91,7 @@ export function startRouter(main, onchange, signal) {
     current.abort();
     current = new AbortController();
     const { name, path, query } = parseFragment();
-    const entry = pages.find((page) => page.name === name);
+    const entry = pages().find((page) => page.name === name);
     const page = { root: h("div", { class: "stack" }), path, query, signal: current.signal };
     const wasOnTab = document.activeElement?.closest(".tabs");
     document.title = `${entry?.title ?? "Not found"} · Bramble`;

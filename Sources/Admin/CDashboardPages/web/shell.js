@@ -19,7 +19,7 @@ async function signOut() {
 
 /** @param {string} current the name of the page that is shown */
 function navigation(current) {
-  const shown = pages.filter((page) => page.icon && (session.isAdmin || !page.adminOnly));
+  const shown = pages().filter((page) => page.icon && (session.isAdmin || !page.adminOnly));
   return h(
     "nav",
     { "aria-label": "Main" },

@@ -1,7 +1,7 @@
 // The button for a condition's fix. The actions are those of Fix.swift.
 import { places } from "../advice-rules.js";
 import { api } from "../api.js";
-import { showKey } from "../pages/backups/key.js";
+import { extensions } from "../extensions.js";
 import { drain, identify, resume } from "../pages/nodes/actions.js";
 import { admitAll } from "../pages/nodes/joining.js";
 import { dashboardOf } from "../pages/nodes/members.js";
@@ -59,13 +59,13 @@ export function fixButton(condition, status, style, current) {
       return member && !member.draining && run(() => drain(member));
     case "use_rules":
       return run(() => acceptRules(targets[0]));
-    case "save_key":
-      return run(showKey);
     case "confirm_settings":
       return node.id === status.node.id
         ? run(() => confirmSettings(condition.code === "state_lost"))
         : member && button(`${label} on ${member.name}`, { ...style, href: dashboardOf(member) });
     default: {
+      const fix = extensions.find(({ fixes }) => fixes?.[action])?.fixes?.[action];
+      if (fix) return run(fix);
       const href = fragmentOf(condition, status);
       return !current?.startsWith(href) && button(label, { ...style, href });
     }

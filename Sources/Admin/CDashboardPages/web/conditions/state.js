@@ -1,7 +1,7 @@
 // The status's conditions, and the page that each belongs to.
 import { allPlaces, places } from "../advice-rules.js";
+import { isNew } from "../app-state.js";
 import { statusLists } from "../extensions.js";
-import { isNew } from "../pages/apps/state.js";
 import { placeOf } from "../pages/deploy/parts.js";
 import { href } from "../router.js";
 import { latest } from "../stream.js";
@@ -46,7 +46,7 @@ export function fragmentOf(condition, status) {
 export function belongsTo(condition, status, fragment) {
   const own = fragmentOf(condition, status);
   // A new app's page shows the next step instead.
-  if (condition.code === "app_down" && fragment === own && status.apps?.some((/** @type {import("../pages/apps/state.js").App} */ app) => app.name === condition.subject && isNew(app))) return false;
+  if (condition.code === "app_down" && fragment === own && status.apps?.some((/** @type {import("../app-state.js").App} */ app) => app.name === condition.subject && isNew(app))) return false;
   const hasTabs = condition.page === "sites" || condition.page === "apps";
   return [own, pageFragment(condition)].includes(aliases[fragment] ?? fragment) || (hasTabs && fragment.startsWith(`${own}/`));
 }

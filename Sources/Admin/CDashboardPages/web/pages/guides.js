@@ -4,12 +4,10 @@ import { guideLinks, guides } from "./guides/list.js";
 
 /** @param {import("../router.js").Page} page */
 export async function show(page) {
-  const guide = guides.find(([name]) => name === page.path[0]);
+  const guide = guides().find(({ name }) => name === page.path[0]);
   if (!guide) return update(page.root, pageHeader("Guides", { text: "Short steps, and Bramble tests each one." }), guideLinks());
-  const [name, , title, text] = guide;
+  const { title, text } = guide;
   const root = keep(h("div", { class: "stack guide" }));
-  const module = await import(`./guides/${name}.js`);
-  if (page.signal.aborted) return;
   update(page.root, pageHeader(title, { text, back: { href: "#/guides", label: "Guides" } }), root);
-  await module.show({ ...page, root, path: page.path.slice(1) });
+  await guide.show({ ...page, root, path: page.path.slice(1) });
 }

@@ -1,9 +1,9 @@
 // The page Nodes: the members with their actions, and the Pis that ask to join.
+import { extensions } from "../extensions.js";
 import { session } from "../session.js";
 import { subscribe } from "../stream.js";
 import { badge, button, card, format, h, loadingState, pageHeader, row, update } from "../ui/index.js";
 import { drain, forget, identify, power, resume } from "./nodes/actions.js";
-import { testCluster } from "./nodes/drill.js";
 import { addPi, joinRequests } from "./nodes/joining.js";
 import { hostOf, isRunning, isServing } from "./nodes/members.js";
 import { blink, board } from "./overview/lights.js";
@@ -101,7 +101,7 @@ export function show({ root, signal }) {
     const header = pageHeader("Nodes", {
       text: session.isAdmin ? "Find a Pi on the shelf, take it out of service, or let a new one in." : "Only the admin can change nodes.",
       actions: session.isAdmin && [
-        button("Test my cluster", { icon: "play", onclick: () => void testCluster() }),
+        extensions.map(({ nodesButton }) => nodesButton?.()),
         button("Add a Pi", { icon: "plus", kind: "primary", onclick: () => void addPi() }),
       ],
     });

@@ -1,8 +1,9 @@
 // The page Settings: its navigation, and the section that the URL names.
+import { extensions } from "../extensions.js";
 import { emptyState, h, keep, pageHeader, tabs, update } from "../ui/index.js";
 import { provisionalBanner } from "./settings/keep.js";
 
-/** Each section is a module in `settings/` with a `show` function, like a page. */
+/** Each of the frame's sections is a module in `settings/` with a `show` function, like a page. */
 const sections = [
   ["general", "All settings"],
   ["toml", "TOML"],
@@ -11,12 +12,6 @@ const sections = [
   ["tokens", "Tokens"],
   ["private", "Private pages"],
   ["ssh", "SSH keys"],
-  ["alerts", "Alerts"],
-  ["certificates", "Certificates"],
-  ["dns", "DNS"],
-  ["tunnels", "Tunnels"],
-  ["homes", "Homes"],
-  ["outside", "Internet"],
 ];
 
 /** @param {import("../router.js").Page} page */
@@ -25,7 +20,8 @@ export async function show(page) {
   // The banner asks whether to keep a change, and the history shows what became of it.
   const name = first === "keep" ? "history" : first;
   const root = keep(h("div", { class: "stack" }));
-  const links = sections.map(([key, label]) => ({ label, href: `#/settings/${key}`, current: key === name }));
+  const added = extensions.flatMap(({ settingsPage }) => settingsPage ?? []);
+  const links = [...sections, ...added.map((each) => [each.name, each.title])].map(([key, label]) => ({ label, href: `#/settings/${key}`, current: key === name }));
   update(
     page.root,
     pageHeader("Settings", { text: "Change them once, and all nodes follow." }),
@@ -33,6 +29,6 @@ export async function show(page) {
     h("div", { class: "settings" }, tabs("Settings", links), root),
   );
   if (!links.some((link) => link.current)) return update(root, emptyState({ icon: "search", title: "There's no such section" }));
-  const section = await import(`./settings/${name}.js`);
+  const section = added.find((each) => each.name === name) ?? (await import(`./settings/${name}.js`));
   if (!page.signal.aborted) await section.show({ ...page, root, path });
 }

@@ -1,9 +1,9 @@
 // The first five minutes after the password: publish a site, see it, and choose what comes next.
 import { bookmarkHint } from "../bookmark.js";
+import { extensions } from "../extensions.js";
 import { latest } from "../stream.js";
 import { button, card, h, icon, keep, pageHeader, update } from "../ui/index.js";
 import { publisher } from "../upload.js";
-import { restoreView } from "./backups/restore.js";
 import { guideLinks } from "./guides/list.js";
 
 /** @param {number} done how many steps are done */
@@ -33,7 +33,7 @@ export function show({ root, path, signal }) {
   root.classList.add("start");
   if (path[0] === "restore") {
     const header = pageHeader("Restore a backup", { text: "One Pi is enough. The others get everything from it." });
-    return update(root, header, restoreView(signal));
+    return update(root, header, extensions.map(({ restoreView }) => restoreView?.(signal)));
   }
   const upload = keep(publisher({ onpublished: () => render(true) }, signal));
 

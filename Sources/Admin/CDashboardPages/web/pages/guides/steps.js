@@ -1,10 +1,7 @@
-// What the guides are made of: numbered steps with the result of their test, and the check from outside.
-import { advice } from "../../advice.js";
-import { api } from "../../api.js";
-import { details, format, h, icon, notice } from "../../ui/index.js";
+// What the guides are made of: numbered steps with the result of their test.
+import { h, icon, notice } from "../../ui/index.js";
 
 /** @typedef {import("../../ui/dom.js").Child} Child */
-/** @typedef {import("../settings/outside.js").Report} Report */
 /**
  * What a step's test has found. The tone "good" ends the step.
  * @typedef {{tone: import("../../ui/layout.js").Tone, text: Child}} Result
@@ -25,35 +22,6 @@ export function steps(list, finale) {
     );
   });
   return [h("ol", { class: "plain-list stack" }, items), current < 0 && finale];
-}
-
-/**
- * Runs `bramble check --outside`.
- * @param {string | undefined} name @param {AbortSignal} signal @returns {Promise<Report & {ipv4?: string}>}
- */
-export const checkOutside = (name, signal) => api.post("/api/outside-check", { name }, { signal, timeout: 150_000, retry: true });
-
-/**
- * The result of a step that some findings of that check are about.
- * @param {Report | null} report @param {RegExp} subjects @returns {Result | null}
- */
-export function findingsResult(report, subjects) {
-  const findings = report?.findings.filter(({ subject }) => subjects.test(subject)) ?? [];
-  if (findings.length === 0) return null;
-  const faults = findings.filter(({ mark }) => mark !== "good");
-  const tone = faults.length === 0 ? "good" : faults.some(({ mark }) => mark === "problem") ? "bad" : "warn";
-  /** @param {string} subject @param {string} text */
-  const line = (subject, text) => h("p", null, h("strong", null, `${subject[0].toUpperCase()}${subject.slice(1)}: `), advice(text));
-  const lines = (faults.length > 0 ? faults : findings).map((finding) => line(finding.subject, `${finding.found}. ${finding.advice ?? ""}`));
-  if (faults.length < 2) return { tone, text: lines };
-  return { tone, text: [faults.map(({ subject, found }) => line(subject, `${found.split(". ")[0]}.`)), details("What to do", lines)] };
-}
-
-/** @param {Report} report @returns {Result} the check's verdict, with what is wrong */
-export function verdictResult(report) {
-  if (report.verdict === "reachable") return { tone: "good", text: format.sentence(report.summary) };
-  const faults = findingsResult(report, /./);
-  return faults && faults.tone !== "good" ? faults : { tone: "warn", text: format.sentence(report.summary) };
 }
 
 /**

@@ -1,0 +1,78 @@
+// What an app's status means. A copy is the app on one Pi, or a backup server outside the cluster.
+import { badge, format } from "./ui/index.js";
+
+/** @typedef {Record<string, number>} Traffic the fields of `bramble app status --json`; those without a value are absent */
+/**
+ * @typedef {object} Copy
+ * @property {string} node empty for a backup server
+ * @property {string} name
+ * @property {"up" | "down" | "draining" | "backup"} state
+ * @property {number} since_seconds
+ * @property {number} under_way
+ * @property {string} [problem]
+ * @property {string} [release]
+ * @property {string} [refused_release]
+ * @property {boolean} [refused_settings]
+ * @property {boolean} [absent]
+ * @property {Traffic} [now]
+ * @property {Traffic} [hour]
+ */
+/**
+ * @typedef {object} App
+ * @property {string} name
+ * @property {string[]} places
+ * @property {number} port
+ * @property {Copy[]} copies
+ * @property {string} [release] the one that all Pis should run
+ * @property {import("./upload/progress.js").Release[]} [releases]
+ * @property {string[]} [missing] the Pis whose settings lack the app
+ * @property {number} [waiting]
+ * @property {number} [limit]
+ * @property {Traffic} [now]
+ * @property {Traffic} [hour]
+ */
+
+/**
+ * The errors that visitors saw.
+ * @param {Traffic} traffic
+ */
+export const visibleErrors = ({ failures, repeated, errors, turned_away }) => Math.max(0, failures - repeated) + errors + turned_away;
+
+/**
+ * Whether a copy has yet to change to the app's release.
+ * @param {Copy} copy @param {App} app
+ */
+export const isChanging = (copy, { release }) =>
+  !!release && !!copy.node && !copy.absent && copy.release !== release && copy.refused_release !== release;
+
+/**
+ * Whether an app seems to wait for its first program. The status only knows the last hour's requests.
+ * @param {App} app
+ */
+export const isNew = (app) =>
+  !app.hour?.requests &&
+  app.copies.every((copy) => !copy.node || (copy.state === "down" && copy.since_seconds < 3600 && !copy.release && (!app.release || isChanging(copy, app))));
+
+/** @param {App} app */
+export function stateBadge(app) {
+  const copies = app.copies.filter((copy) => copy.node);
+  const up = copies.filter((copy) => copy.state === "up").length;
+  if (copies.some((copy) => isChanging(copy, app))) return badge("Updating", "accent", "refresh");
+  if (copies.length === 0) return badge("Not checked yet");
+  if (isNew(app)) return badge("Not running");
+  if (copies.every((copy) => copy.state === "down")) return badge("Down", "bad", "error");
+  return badge(`Up on ${up} of ${copies.length}`, up === copies.length ? "good" : "warn");
+}
+
+/** @param {number | undefined} value @param {(value: number) => string} text */
+export const orDash = (value, text) => (value === undefined ? "–" : text(value));
+
+/** @param {App} app @returns {[string, string][]} */
+export const currentFigures = ({ now, hour, copies, waiting = 0 }) => [
+  ["Requests a second", orDash(now?.per_second, (value) => format.number(value, 1))],
+  ["Answers in", orDash(hour?.median_ms, format.milliseconds)],
+  ["Errors, last hour", orDash(hour && visibleErrors(hour), format.number)],
+  ["Requests, last hour", orDash(hour?.requests, format.number)],
+  ["Running now", format.number(copies.reduce((sum, copy) => sum + copy.under_way, 0))],
+  ["In the queue", format.number(waiting)],
+];

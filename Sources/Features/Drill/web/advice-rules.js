@@ -1,0 +1,9 @@
+// The links that replace this feature's commands in messages.
+
+/** @type {import("../../advice-rules.js").Advice} */
+export const advice = {
+  places: {},
+  rules: [
+    ["drill", "nodes", "Test my cluster"],
+  ],
+};
