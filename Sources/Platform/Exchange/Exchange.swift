@@ -43,7 +43,7 @@ public final class Exchange: Sendable {
     private let siteAcceptor = Mutex<SiteTunnel.Acceptor?>(nil)
     private let controlHandler = Mutex<ControlHandler?>(nil)
     private let boundPort = Mutex<UInt16?>(nil)
-    private let mirrors = Mutex([ReleaseID: Task<Void, Never>]())
+    private let prefetches = Mutex([ReleaseID: Task<Void, Never>]())
 
     /// Creates an exchange for `store` on a TCP port; 0 lets the system choose one.
     ///
@@ -161,10 +161,10 @@ public final class Exchange: Sendable {
         _ release: ReleaseID, from sources: [Peer], with receivers: [Peer], known: [ReleaseID],
         maxBytes: UInt64 = .max, progress: @escaping @Sendable (FetchProgress) -> Void
     ) async throws(FetchError) -> Manifest {
-        // A mirror's partial objects only pass to this fetch once the mirror has ended.
-        let mirror = mirrors.withLock { $0[release] }
-        mirror?.cancel()
-        await mirror?.value
+        // A prefetch's partial objects only pass to this fetch once the prefetch has ended.
+        let prefetch = prefetches.withLock { $0[release] }
+        prefetch?.cancel()
+        await prefetch?.value
         return try await downloader.fetch(
             release, localNode: localNode(), from: sources, with: receivers, known: known, maxBytes: maxBytes,
             progress: progress)
@@ -172,25 +172,26 @@ public final class Exchange: Sendable {
 
     /// Copies what `peers` have so far of a release that they are receiving, so that a later transfer resumes from there.
     ///
-    /// With `repeats`, it goes on asking until the task is cancelled, the store fails, or a fetch or another mirror of
+    /// With `repeats`, it goes on asking until the task is cancelled, the store fails, or a fetch or another prefetch of
     /// the release starts. Larger objects are copied in parts of `chunkBytes`.
-    public func mirror(
+    public func prefetch(
         _ release: ReleaseID, chunkBytes: UInt32, repeats: Bool,
         from peers: @escaping @Sendable () -> [Wire.SocketAddress]
     ) async {
-        let mirror = ReleaseMirror(release: release, chunkBytes: chunkBytes, downloader: downloader, peers: peers)
-        let (previous, task) = mirrors.withLock { mirrors in
-            let previous = mirrors[release]
+        let prefetcher = ReleasePrefetcher(
+            release: release, chunkBytes: chunkBytes, downloader: downloader, peers: peers)
+        let (previous, task) = prefetches.withLock { prefetches in
+            let previous = prefetches[release]
             let task = Task {
                 await previous?.value
-                await mirror.run(repeats: repeats)
+                await prefetcher.run(repeats: repeats)
             }
-            mirrors[release] = task
+            prefetches[release] = task
             return (previous, task)
         }
         previous?.cancel()
         await withTaskCancellationHandler(operation: { await task.value }, onCancel: { task.cancel() })
-        mirrors.withLock { if $0[release] == task { $0[release] = nil } }
+        prefetches.withLock { if $0[release] == task { $0[release] = nil } }
     }
 
     private var downloader: ReleaseDownloader {

@@ -30,14 +30,14 @@ struct DownloadCopier: Sendable {
         guard let node = context.node.view.node else { return }
         let others = node.members.filter { $0.state == .alive && $0.id != node.session.node && $0.info.canBeWorker }
         let peers = others.compactMap(\.address).map(ReleasePort.address(forGossip:))
-        await context.linkHost.exchange?.mirror(release, chunkBytes: Self.chunkBytes, repeats: false) { peers }
+        await context.linkHost.exchange?.prefetch(release, chunkBytes: Self.chunkBytes, repeats: false) { peers }
     }
 
     private func follow(_ releases: [ReleaseID]) async {
         await withDiscardingTaskGroup { group in
             for release in releases {
                 group.addTask {
-                    await context.linkHost.exchange?.mirror(release, chunkBytes: Self.chunkBytes, repeats: true) {
+                    await context.linkHost.exchange?.prefetch(release, chunkBytes: Self.chunkBytes, repeats: true) {
                         context.changes.worker.peerAddress.map { [ReleasePort.address(forGossip: $0)] } ?? []
                     }
                 }

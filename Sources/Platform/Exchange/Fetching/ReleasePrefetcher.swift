@@ -6,7 +6,7 @@ internal import Wire
 /// Copies what peers have so far of a release that none of them has completely.
 ///
 /// It never saves the manifest, so the release doesn't count as stored. A later transfer continues with the objects.
-struct ReleaseMirror: Sendable {
+struct ReleasePrefetcher: Sendable {
     let release: ReleaseID
     let chunkBytes: UInt32
     let downloader: ReleaseDownloader

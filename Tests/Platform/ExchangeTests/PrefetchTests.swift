@@ -6,7 +6,7 @@ import Wire
 @testable import Releases
 
 @Suite(.timeLimit(.minutes(10)))
-struct MirrorTests {
+struct PrefetchTests {
     private let (publisher, worker, standby): (TestNode, TestNode, TestNode)
     private let manifest: Manifest
     private let files = [
@@ -29,21 +29,21 @@ struct MirrorTests {
         transfer.finishPart(of: id, at: 0, count: 40_000)
     }
 
-    @Test("a fetch continues with what a mirror has copied, also inside a file", arguments: [false, true])
+    @Test("a fetch continues with what a prefetch has copied, also inside a file", arguments: [false, true])
     func resumes(repeats: Bool) async throws {
         let transfer = try worker.store.startTransfer(of: manifest)
         defer { transfer.close() }
         try receiveSome(into: transfer)
         try await running([publisher, worker]) {
             let address = try await worker.peer.address
-            async let mirror: Void = standby.exchange.mirror(
+            async let prefetch: Void = standby.exchange.prefetch(
                 manifest.id, chunkBytes: 10_000, repeats: repeats, from: { [address] })
-            // The mirror commits at the end of a pass.
+            // The prefetch commits at the end of a pass.
             let small = try #require(manifest.files["a.jpg"]).object
             while try !standby.store.contains(small) { try await Task.sleep(for: .milliseconds(5)) }
             #expect(try standby.store.releases.isEmpty)
             try await standby.fetch(manifest.id, from: [try await publisher.peer])
-            await mirror
+            await prefetch
         }
         try standby.expectWhole(manifest)
         #expect(publisher.exchange.sentBytes == 2000 + 10_000)
