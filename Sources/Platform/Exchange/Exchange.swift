@@ -37,7 +37,7 @@ public final class Exchange: Sendable {
     private let appPort: @Sendable (String) -> UInt16?
     private let arrivals = ArrivalNotifier()
     private let sentCounter = SentByteCounter()
-    private let tunnels = TunnelCounter()
+    private let tunnels = PeerTunnelCounter()
     private let pool: ExchangeConnectionPool
     private let homeConnector = Mutex<HomeTunnelTarget.Connector?>(nil)
     private let siteAcceptor = Mutex<SiteTunnel.Acceptor?>(nil)

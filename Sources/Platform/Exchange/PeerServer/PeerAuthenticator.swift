@@ -37,16 +37,17 @@ final class PeerAuthenticator: Sendable {
     private let limits: Limits
     private let keys: @Sendable () -> SealingKeys
     private let accepted: AsyncStream<PeerConnection>.Continuation
-    private let appPort: TunnelServerHandler.PortLookup
+    private let appPort: PeerTunnelServerHandler.PortLookup
     private let homeConnector: HomeTunnelTarget.Connector?
     private let siteAcceptor: SiteTunnel.Acceptor?
-    private let tunnels: TunnelCounter
+    private let tunnels: PeerTunnelCounter
     private let state = Mutex(State())
 
     init(
         _ limits: Limits, keys: @escaping @Sendable () -> SealingKeys,
         accepted: AsyncStream<PeerConnection>.Continuation,
-        appPort: @escaping TunnelServerHandler.PortLookup = { _ in nil }, tunnels: TunnelCounter = TunnelCounter(),
+        appPort: @escaping PeerTunnelServerHandler.PortLookup = { _ in nil },
+        tunnels: PeerTunnelCounter = PeerTunnelCounter(),
         homeConnector: HomeTunnelTarget.Connector? = nil, siteAcceptor: SiteTunnel.Acceptor? = nil
     ) {
         self.limits = limits
@@ -83,10 +84,10 @@ final class PeerAuthenticator: Sendable {
             if let stream { self.accepted.yield(PeerConnection(stream: stream, key: key)) }
         }
         stream = ByteStream(channel, readBuffer, ByteStream.Timeouts(read: limits.idleTimeout))
-        let negotiation = TunnelNegotiationHandler { () -> TunnelServerHandler? in
+        let negotiation = PeerTunnelNegotiationHandler { () -> PeerTunnelServerHandler? in
             timeoutTask.cancel()
             guard self.registerTunnel(channel) else { return nil }
-            let handler = TunnelServerHandler(self.appPort, countedIn: self.tunnels)
+            let handler = PeerTunnelServerHandler(self.appPort, countedIn: self.tunnels)
             handler.homeConnector = self.homeConnector
             handler.siteAcceptor = self.siteAcceptor
             return handler

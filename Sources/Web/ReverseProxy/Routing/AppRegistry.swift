@@ -156,7 +156,7 @@ public final class AppRegistry: Sendable {
         to target: HomeTunnelTarget, within timeout: TimeAmount, on eventLoop: any EventLoop
     ) -> EventLoopFuture<any Channel> {
         guard let exchange, let worker = homeLink.withLock({ $0?.route })?.workerAddress(own: exchange) else {
-            return eventLoop.makeFailedFuture(TunnelError.unreachable)
+            return eventLoop.makeFailedFuture(PeerTunnelError.unreachable)
         }
         return exchange.openTunnel(to: worker, app: target.name, within: timeout, on: eventLoop)
     }

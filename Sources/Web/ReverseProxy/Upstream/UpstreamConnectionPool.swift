@@ -128,7 +128,7 @@ package final class UpstreamConnectionPool {
         case .peer(let peer, let app):
             registry.exchange?.openTunnel(
                 to: peer, app: app, within: timeout, handshakeTimeout: handshakeTimeout, on: eventLoop)
-                ?? eventLoop.makeFailedFuture(TunnelError.unreachable)
+                ?? eventLoop.makeFailedFuture(PeerTunnelError.unreachable)
         case .home(let target):
             registry.openTunnel(to: target, within: max(timeout, HomeTunnelTarget.connectTimeout), on: eventLoop)
         case .external(let host): ExternalConnector.open(to: host, within: timeout, on: eventLoop)
@@ -193,8 +193,8 @@ extension UpstreamProblem {
     init(_ error: any Error) {
         switch error {
         case let problem as UpstreamProblem: self = problem
-        case TunnelError.timedOut, ChannelError.connectTimeout: self = .timedOut
-        case TunnelError.unreachable: self = .connectionBroken
+        case PeerTunnelError.timedOut, ChannelError.connectTimeout: self = .timedOut
+        case PeerTunnelError.unreachable: self = .connectionBroken
         default: self = .connectionRefused
         }
     }

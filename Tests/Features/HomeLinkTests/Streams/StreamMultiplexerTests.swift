@@ -86,7 +86,7 @@ struct StreamMultiplexerTests {
     @Test("an app that can't be served is refused")
     func refusal() async throws {
         try await Line.with { line in
-            await #expect(throws: TunnelError.refused) { _ = try await line.open("b") }
+            await #expect(throws: PeerTunnelError.refused) { _ = try await line.open("b") }
         }
     }
 
@@ -98,7 +98,7 @@ struct StreamMultiplexerTests {
             try await Line.with(farLimit: limit) { line in
                 let first = try await line.open("a")
                 sockets = [first.client, first.server]
-                await #expect(throws: TunnelError.refused) { _ = try await other.open("a") }
+                await #expect(throws: PeerTunnelError.refused) { _ = try await other.open("a") }
             }
             let second = try await other.open("a")
             for socket in sockets + [second.client, second.server] { close(socket) }
@@ -114,7 +114,7 @@ struct StreamMultiplexerTests {
                 #expect(try await drain(socket).isEmpty)
                 close(socket)
             }
-            await #expect(throws: TunnelError.self) { _ = try await line.open("a") }
+            await #expect(throws: PeerTunnelError.self) { _ = try await line.open("a") }
         }
     }
 

@@ -10,7 +10,7 @@ public enum StreamGateway {
     ) {
         exchange.setHomeConnector { target, eventLoop in
             guard let streams = multiplexer(target.home) else {
-                return eventLoop.makeFailedFuture(TunnelError.unreachable)
+                return eventLoop.makeFailedFuture(PeerTunnelError.unreachable)
             }
             let socket = eventLoop.makePromise(of: Int32.self)
             streams.open(to: target.app) { socket.completeWith($0.mapError { $0 as any Error }) }

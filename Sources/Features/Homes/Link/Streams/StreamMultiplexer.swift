@@ -19,7 +19,7 @@ public final class StreamMultiplexer: Sendable {
     }
 
     /// Receives the socket of a new stream, which it must close, or the reason why there is none.
-    typealias Completion = @Sendable (Result<Int32, TunnelError>) -> Void
+    typealias Completion = @Sendable (Result<Int32, PeerTunnelError>) -> Void
 
     /// The max number of streams that each home may have open, within the ``StreamLimit`` of all homes.
     static let maxStreams = 256

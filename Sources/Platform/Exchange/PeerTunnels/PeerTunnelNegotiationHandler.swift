@@ -4,13 +4,13 @@ internal import NIOTLS
 
 /// Switches the pipeline to a tunnel if the TLS handshake negotiated one through ALPN. Other connections stay
 /// unchanged.
-final class TunnelNegotiationHandler: ChannelInboundHandler, RemovableChannelHandler {
+final class PeerTunnelNegotiationHandler: ChannelInboundHandler, RemovableChannelHandler {
     typealias InboundIn = ByteBuffer
 
     /// Makes the handler for a tunnel; nil if the tunnel limit is reached.
-    private let makeTunnelHandler: () -> TunnelServerHandler?
+    private let makeTunnelHandler: () -> PeerTunnelServerHandler?
 
-    init(_ makeTunnelHandler: @escaping () -> TunnelServerHandler?) { self.makeTunnelHandler = makeTunnelHandler }
+    init(_ makeTunnelHandler: @escaping () -> PeerTunnelServerHandler?) { self.makeTunnelHandler = makeTunnelHandler }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         guard case .handshakeCompleted(let negotiated)? = event as? TLSUserEvent else {

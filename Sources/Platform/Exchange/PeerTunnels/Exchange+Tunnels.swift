@@ -5,7 +5,7 @@ internal import NIOTLS
 package import Wire
 
 /// Why a tunnel to an app on a peer could not be opened.
-package enum TunnelError: Error {
+package enum PeerTunnelError: Error {
     /// The node can't be reached, or it has no such app.
     case unreachable
     /// The app is not listening.
@@ -31,10 +31,10 @@ extension Exchange {
         to peer: Wire.SocketAddress, _ app: String, _ timeout: Timeouts, _ eventLoop: any EventLoop,
         _ keys: ArraySlice<ClusterKey>
     ) -> EventLoopFuture<any Channel> {
-        guard let key = keys.first else { return eventLoop.makeFailedFuture(TunnelError.unreachable) }
+        guard let key = keys.first else { return eventLoop.makeFailedFuture(PeerTunnelError.unreachable) }
         return connectTunnel(to: peer, app, timeout, eventLoop, key).flatMapError { [self] error in
             guard case .handshakeFailed? = error as? NIOSSLError, keys.count > 1 else {
-                return eventLoop.makeFailedFuture(error is TunnelError ? error : TunnelError.unreachable)
+                return eventLoop.makeFailedFuture(error is PeerTunnelError ? error : PeerTunnelError.unreachable)
             }
             return openTunnel(to: peer, app, timeout, eventLoop, keys.dropFirst())
         }
@@ -54,13 +54,13 @@ extension Exchange {
                     channel.eventLoop.makeCompletedFuture {
                         try channel.pipeline.syncOperations.addHandlers(
                             PeerTLS.makeClientHandler(key, isTunnel: true),
-                            TunnelClientHandler(app, within: timeout.handshake, opened))
+                            PeerTunnelClientHandler(app, within: timeout.handshake, opened))
                     }
                 }
                 .connect(to: try NIOCore.SocketAddress(peer))
             connected.whenFailure { error in
-                if case .connectTimeout? = error as? ChannelError { return opened.fail(TunnelError.timedOut) }
-                opened.fail(TunnelError.unreachable)
+                if case .connectTimeout? = error as? ChannelError { return opened.fail(PeerTunnelError.timedOut) }
+                opened.fail(PeerTunnelError.unreachable)
             }
         } catch {
             opened.fail(error)
@@ -69,8 +69,8 @@ extension Exchange {
     }
 }
 
-/// The client side of the tunnel handshake: sends the app's name and waits for the `TunnelStatus`.
-private final class TunnelClientHandler: ChannelInboundHandler, RemovableChannelHandler {
+/// The client side of the tunnel handshake: sends the app's name and waits for the `PeerTunnelStatus`.
+private final class PeerTunnelClientHandler: ChannelInboundHandler, RemovableChannelHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
 
@@ -86,7 +86,7 @@ private final class TunnelClientHandler: ChannelInboundHandler, RemovableChannel
     func channelActive(context: ChannelHandlerContext) {
         let channel = context.channel
         timeoutTask = context.eventLoop.assumeIsolated().scheduleTask(in: handshakeTimeout) {
-            self.finish(.failure(TunnelError.timedOut), channel)
+            self.finish(.failure(PeerTunnelError.timedOut), channel)
         }
         context.fireChannelActive()
         context.read()
@@ -97,7 +97,7 @@ private final class TunnelClientHandler: ChannelInboundHandler, RemovableChannel
             return context.fireUserInboundEventTriggered(event)
         }
         guard negotiated == PeerTLS.tunnelProtocol else {
-            return finish(.failure(TunnelError.unreachable), context.channel)
+            return finish(.failure(PeerTunnelError.unreachable), context.channel)
         }
         var name = ByteBuffer(integer: UInt8(clamping: app.utf8.count))
         name.writeString(app)
@@ -107,14 +107,14 @@ private final class TunnelClientHandler: ChannelInboundHandler, RemovableChannel
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         var bytes = unwrapInboundIn(data)
-        switch bytes.readInteger(as: UInt8.self).flatMap(TunnelStatus.init) {
+        switch bytes.readInteger(as: UInt8.self).flatMap(PeerTunnelStatus.init) {
         case .open:
             // The caller adds its handlers when the promise completes, so they receive the app's first bytes.
             finish(.success(context.channel), context.channel)
             if bytes.readableBytes > 0 { context.fireChannelRead(NIOAny(bytes)) }
-        case .refused: finish(.failure(TunnelError.refused), context.channel)
-        case .timedOut: finish(.failure(TunnelError.timedOut), context.channel)
-        case .unknownApp, nil: finish(.failure(TunnelError.unreachable), context.channel)
+        case .refused: finish(.failure(PeerTunnelError.refused), context.channel)
+        case .timedOut: finish(.failure(PeerTunnelError.timedOut), context.channel)
+        case .unknownApp, nil: finish(.failure(PeerTunnelError.unreachable), context.channel)
         }
         if opened == nil { context.pipeline.syncOperations.removeHandler(self, promise: nil) }
     }
@@ -131,7 +131,7 @@ private final class TunnelClientHandler: ChannelInboundHandler, RemovableChannel
     func errorCaught(context: ChannelHandlerContext, error: any Error) { finish(.failure(error), context.channel) }
 
     func channelInactive(context: ChannelHandlerContext) {
-        finish(.failure(TunnelError.unreachable), context.channel)
+        finish(.failure(PeerTunnelError.unreachable), context.channel)
         context.fireChannelInactive()
     }
 }

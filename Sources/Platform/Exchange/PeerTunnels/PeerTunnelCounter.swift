@@ -2,7 +2,7 @@ internal import NIOCore
 internal import Synchronization
 
 /// Counts the open tunnels from peers to apps on this node.
-final class TunnelCounter: Sendable {
+final class PeerTunnelCounter: Sendable {
     private let countsByApp = Mutex<[String: Int]>([:])
     /// The total is atomic because the node thread reads it and must not wait for a lock.
     private let total = Atomic(0)

@@ -15,11 +15,11 @@ package enum SiteTunnel {
     static func connect(to accept: Acceptor, on eventLoop: any EventLoop) -> EventLoopFuture<any Channel> {
         var ends: [Int32] = [-1, -1]
         guard socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0, &ends) == 0 else {
-            return eventLoop.makeFailedFuture(TunnelError.refused)
+            return eventLoop.makeFailedFuture(PeerTunnelError.refused)
         }
         guard accept(ends[1]) else {
             for end in ends { close(end) }
-            return eventLoop.makeFailedFuture(TunnelError.refused)
+            return eventLoop.makeFailedFuture(PeerTunnelError.refused)
         }
         return ClientBootstrap(group: eventLoop).withBackpressure(within: .seconds(1)).withConnectedSocket(ends[0])
     }

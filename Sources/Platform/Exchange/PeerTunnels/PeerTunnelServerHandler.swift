@@ -7,8 +7,8 @@ internal import NIOTLS
 /// The server side of the tunnel handshake: connects a peer to an app on this node.
 ///
 /// The peer sends a length byte and the app's name. This handler connects to the app and responds with one
-/// ``TunnelStatus`` byte. After that, bytes are relayed unchanged in both directions.
-final class TunnelServerHandler: ChannelInboundHandler, RemovableChannelHandler {
+/// ``PeerTunnelStatus`` byte. After that, bytes are relayed unchanged in both directions.
+final class PeerTunnelServerHandler: ChannelInboundHandler, RemovableChannelHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
 
@@ -20,12 +20,14 @@ final class TunnelServerHandler: ChannelInboundHandler, RemovableChannelHandler 
     var homeConnector: HomeTunnelTarget.Connector?
     /// Connects to the web server; nil if this node has none.
     var siteAcceptor: SiteTunnel.Acceptor?
-    private let tunnels: TunnelCounter
+    private let tunnels: PeerTunnelCounter
     private var input = ByteBuffer()
     private var isConnecting = false
     private let connectTimeout: TimeAmount
 
-    init(_ appPort: @escaping PortLookup, countedIn tunnels: TunnelCounter, connectTimeout: TimeAmount = .seconds(1)) {
+    init(
+        _ appPort: @escaping PortLookup, countedIn tunnels: PeerTunnelCounter, connectTimeout: TimeAmount = .seconds(1)
+    ) {
         (self.appPort, self.tunnels, self.connectTimeout) = (appPort, tunnels, connectTimeout)
     }
 
@@ -55,7 +57,7 @@ final class TunnelServerHandler: ChannelInboundHandler, RemovableChannelHandler 
         connected.assumeIsolated().whenComplete { result in
             switch result {
             case .success(let app): self.startRelaying(app, context.value)
-            case .failure(let error): self.refuse(TunnelStatus(error), context.value)
+            case .failure(let error): self.refuse(PeerTunnelStatus(error), context.value)
             }
         }
     }
@@ -68,7 +70,7 @@ final class TunnelServerHandler: ChannelInboundHandler, RemovableChannelHandler 
     }
 
     /// Sends an error status and closes the connection.
-    private func refuse(_ status: TunnelStatus, _ context: ChannelHandlerContext) {
+    private func refuse(_ status: PeerTunnelStatus, _ context: ChannelHandlerContext) {
         let sent = context.eventLoop.makePromise(of: Void.self)
         let channel = context.channel
         sent.futureResult.whenComplete { _ in channel.close(promise: nil) }
@@ -79,7 +81,7 @@ final class TunnelServerHandler: ChannelInboundHandler, RemovableChannelHandler 
     private func startRelaying(_ app: any Channel, _ context: ChannelHandlerContext) {
         let (peerSide, appSide) = GlueHandler.pair(isEncrypted: (true, false))
         do {
-            context.writeAndFlush(wrapOutboundOut(ByteBuffer(integer: TunnelStatus.open.rawValue)), promise: nil)
+            context.writeAndFlush(wrapOutboundOut(ByteBuffer(integer: PeerTunnelStatus.open.rawValue)), promise: nil)
             let pipeline = context.pipeline.syncOperations
             try app.pipeline.syncOperations.addHandler(appSide)
             try pipeline.addHandler(peerSide, position: .after(self))
@@ -96,7 +98,7 @@ final class TunnelServerHandler: ChannelInboundHandler, RemovableChannelHandler 
 }
 
 /// The one-byte response to a tunnel request.
-enum TunnelStatus: UInt8 {
+enum PeerTunnelStatus: UInt8 {
     case open = 0
     /// There is no such app here.
     case unknownApp = 1
@@ -107,8 +109,8 @@ enum TunnelStatus: UInt8 {
 
     init(_ error: any Error) {
         switch error {
-        case ChannelError.connectTimeout, TunnelError.timedOut: self = .timedOut
-        case TunnelError.unreachable: self = .unknownApp
+        case ChannelError.connectTimeout, PeerTunnelError.timedOut: self = .timedOut
+        case PeerTunnelError.unreachable: self = .unknownApp
         default: self = .refused
         }
     }

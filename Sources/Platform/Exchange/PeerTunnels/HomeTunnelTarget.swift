@@ -2,7 +2,7 @@ package import NIOCore
 
 /// An app in a linked home, as the target of a tunnel to the node that has the links.
 package struct HomeTunnelTarget: Hashable, Sendable {
-    /// Connects to a target. The channel reads only on demand, and a failure is a ``TunnelError``.
+    /// Connects to a target. The channel reads only on demand, and a failure is a ``PeerTunnelError``.
     package typealias Connector = @Sendable (HomeTunnelTarget, any EventLoop) -> EventLoopFuture<any Channel>
 
     /// The least time that connecting may take, because the other home may be far away.
