@@ -25,13 +25,13 @@ final class Jobs: SettingsSubscriber {
     let observers: [any NodeObserver]
     /// The daemon's own jobs, and then each feature's, in the order of their dependencies.
     private let groups: [(name: String, jobs: Range<Int>)]
-    /// Each operation's handler, with its job's scope.
-    private let handlers: [ObjectIdentifier: (handler: OperationHandler, scope: JobScope)]
+    /// Each operation's handler, with its job.
+    private let handlers: [ObjectIdentifier: (handler: OperationHandler, job: any Job)]
     private let context: JobContext
     /// The indices of the enabled jobs.
     private let enabled = LatestValue(Set<Int>())
-    private let userCalls = AsyncStream.makeStream(of: InProcessControl.Call.self)
-    private let remoteCalls = AsyncStream.makeStream(of: InProcessControl.Call.self)
+    private let earlyCalls = AsyncStream.makeStream(of: InProcessControl.Call.self)
+    private let lateCalls = AsyncStream.makeStream(of: InProcessControl.Call.self)
 
     init(_ context: JobContext) {
         var all = Self.makeJobs(context)
@@ -42,7 +42,7 @@ final class Jobs: SettingsSubscriber {
             groups.append((feature.name, start..<all.count))
             context.daemonState.update { [all] in $0.jobs = all }
         }
-        let handlers = all.flatMap { job in job.handlers.map { (handler: $0, scope: job.scope) } }
+        let handlers = all.flatMap { job in job.handlers.map { (handler: $0, job: job) } }
         self.handlers = Dictionary(uniqueKeysWithValues: handlers.map { (ObjectIdentifier($0.handler.type), $0) })
         observers = all.compactMap { $0 as? any NodeObserver }
         (self.all, self.groups, self.context) = (all, groups, context)
@@ -56,14 +56,15 @@ final class Jobs: SettingsSubscriber {
         all.flatMap(\.subscriptions) + [SettingsSubscription(to: \.self) { self.apply($0) }]
     }
 
-    /// Executes users' requests. It stops while the node still works.
-    var userCallService: CallService { CallService(jobs: self, calls: userCalls.stream) }
-    /// Executes the requests of peers and homes, who ask a node until it has left.
-    var remoteCallService: CallService { CallService(jobs: self, calls: remoteCalls.stream) }
+    /// Executes users' requests for the jobs that stop before the node.
+    var earlyCallService: CallService { CallService(jobs: self, calls: earlyCalls.stream) }
+    /// Executes all other requests, until the node has left. Peers and homes ask it that long.
+    var lateCallService: CallService { CallService(jobs: self, calls: lateCalls.stream) }
 
     /// Queues a request for its job. Doesn't block.
     func submit(_ call: InProcessControl.Call) {
-        let calls = if case .user = call.caller { userCalls } else { remoteCalls }
+        let stopsEarly = handlers[ObjectIdentifier(type(of: call.request))]?.job.stopStage == .beforeNode
+        let calls = if case .user = call.caller, stopsEarly { earlyCalls } else { lateCalls }
         if case .terminated = calls.continuation.yield(call) { call.respond(ControlReply.unavailable) }
     }
 
@@ -102,12 +103,12 @@ final class Jobs: SettingsSubscriber {
     }
 
     private func execute(_ call: InProcessControl.Call) async -> ControlReply {
-        guard let (handler, scope) = handlers[ObjectIdentifier(type(of: call.request))] else {
+        guard let (handler, job) = handlers[ObjectIdentifier(type(of: call.request))] else {
             return .failure("nothing on this node handles this request")
         }
         if let refusal = handler.refusal(call.request) { return .failure(refusal) }
         if call.request.placement == .worker,
-            let reply = await JobForwarder(daemonState: context.daemonState).forward(call, scope: scope)
+            let reply = await JobForwarder(daemonState: context.daemonState).forward(call, scope: job.scope)
         {
             return reply
         }

@@ -203,9 +203,9 @@ struct Bootstrap {
             // Stops after `settingsService`, which ends the change that it may be waiting for.
             .named(settingsCommands),
             .named(settingsService),
-            .named(jobs.remoteCallService),
+            .named(jobs.lateCallService),
             .named(nodeThread),
-            .named(jobs.userCallService),
+            .named(jobs.earlyCallService),
             .named(jobs.runner(stopping: .beforeNode)),
             // Stops first, while the node still answers the connectors' last requests.
             .named(KeptAliveService(tunnels)),
