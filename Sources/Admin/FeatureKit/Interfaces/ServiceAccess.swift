@@ -1,5 +1,5 @@
-package import WebServer
 package import Logging
+package import WebServer
 package import Wire
 
 /// How this node serves visitors, and the switches that take it out of service for a while. No call blocks.
