@@ -200,10 +200,10 @@ struct Bootstrap {
             .named(selfCheckLoop),
             .named(KeptAliveService(fileWatcher)),
             .named(reload),
-            // Stops after `settingsService`, which ends the change that it may be waiting for.
+            // These two stop after `settingsService`, which ends the changes that they may be waiting for.
             .named(settingsCommands),
-            .named(settingsService),
             .named(jobs.lateCallService),
+            .named(settingsService),
             .named(nodeThread),
             .named(jobs.earlyCallService),
             .named(jobs.runner(stopping: .beforeNode)),
