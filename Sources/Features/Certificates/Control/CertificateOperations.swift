@@ -35,6 +35,7 @@ struct CertificateOperations: Job {
     let context: any FeatureContext
     let manager: CertificateManager
 
+    var stopStage: StopStage { .afterNode }
     var routes: [Route] { CertificateRoutes.all(manager) }
 
     var handlers: [OperationHandler] {
