@@ -38,7 +38,7 @@ function portsResult(report, isValidated) {
 }
 
 /** @param {import("../../router.js").Page} page */
-export function show({ root, signal }) {
+export function showGuide({ root, signal }) {
   let tested = "";
   let showsPorts = false;
   /** @type {Awaited<ReturnType<typeof checkOutside>> | null} */

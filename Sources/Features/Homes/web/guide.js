@@ -45,7 +45,7 @@ function linkSteps(homes, others) {
 }
 
 /** @param {import("../../router.js").Page} page */
-export function show({ root, path, signal }) {
+export function showGuide({ root, path, signal }) {
   const isJoining = path[0] === "join";
   /** @type {import("../../Internet/web/check.js").Report | null} */
   let report = null;

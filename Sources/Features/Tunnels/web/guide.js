@@ -20,7 +20,7 @@ export function connectorResult({ name, connectors }) {
 }
 
 /** @param {import("../../router.js").Page} page */
-export function show({ root, signal }) {
+export function showGuide({ root, signal }) {
   /** @type {{name: string, report: import("../../Internet/web/check.js").Report} | null} */
   let tested = null;
 
