@@ -16,6 +16,8 @@ struct VisitCollector: Job {
 
     let daemonState: DaemonState
 
+    var stopStage: StopStage { .afterNode }
+
     var handlers: [OperationHandler] { [.init(GetVisits.self) { _ in await Self.report(daemonState) }] }
 
     private static func report(_ daemonState: DaemonState) async -> VisitReport {
