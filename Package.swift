@@ -68,8 +68,11 @@ let features: [Target] = [
         "SiteCertificates", folder: "Certificates", dependencies: ["Certificates", "Homes", x509],
         pages: ["index.js", "advice-rules.js", "guide.js", "settings.js"]),
     feature("DNS", dependencies: ["Homes"], pages: ["index.js", "advice-rules.js", "settings.js"]),
+    feature(
+        "Tunnels", dependencies: ["ReverseProxy", "Balancing", system],
+        pages: ["index.js", "advice-rules.js", "guide.js", "settings.js"]),
     feature("Alerts", dependencies: ["Homes"], pages: ["index.js", "advice-rules.js", "settings.js"]),
-    feature("Visitors", dependencies: ["Internet", "Balancing", nioCore, nioPosix, nioHTTP1, nioSSL]),
+    feature("Visitors", dependencies: ["Internet", "Tunnels", "Balancing", nioCore, nioPosix, nioHTTP1, nioSSL]),
     feature("Drill", dependencies: ["Visitors"], pages: ["index.js", "advice-rules.js", "drill.js"]),
     feature(
         "HomeLinking", folder: "Homes", dependencies: ["HomeLink", "Exchange", "ReverseProxy"],

@@ -36,7 +36,6 @@ struct Bramble: AsyncParsableCommand {
         Diff.self,
         Checkout.self,
         Sites.self,
-        Tunnel.self,
         Token.self,
         Password.self,
         SSHKey.self,

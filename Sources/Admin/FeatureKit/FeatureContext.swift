@@ -19,6 +19,7 @@ package protocol FeatureContext: Sendable {
     var telemetry: any TelemetryAccess { get }
     var peers: any PeerAccess { get }
     var service: any ServiceAccess { get }
+    var connectors: any ConnectorHosting { get }
     var machine: any MachineAccess { get }
     var data: any DataFolder { get }
     var apps: any AppHosting { get }

@@ -95,6 +95,8 @@ package enum JobScope: Sendable {
 
 /// The steps of a shutdown at which jobs stop. Within a step, a feature stops before its dependencies.
 package enum StopStage: Sendable {
+    /// Before all else, while visitors can still use everything.
+    case first
     /// While the node and the settings still work, for which a job may be waiting.
     case beforeNode
     /// After the node has left the cluster, while its files can still be written.

@@ -1,14 +1,10 @@
 internal import ControlAPI
 internal import Glibc
-public import LinuxPlatform
 internal import Outside
-public import Settings
+package import Settings
 
 /// Downloads a program from a release at GitHub, or from a mirror with the same file names.
 public struct ProgramDownload {
-    /// The folder of Cloudflare's latest release.
-    public static let latestCloudflared = "https://github.com/cloudflare/cloudflared/releases/latest/download"
-
     private let folder: String
     private let client = OutsideHTTPClient(userAgent: "bramble/\(Version.current)")
 
@@ -17,13 +13,6 @@ public struct ProgramDownload {
 
     /// Creates a download from the folder at this `http` or `https` URL.
     public init(from folder: String) { self.folder = folder.hasSuffix("/") ? String(folder.dropLast()) : folder }
-
-    /// Returns cloudflared for `processor`, after checking that it is a program for it.
-    public func cloudflared(for processor: Processor) async throws(FileEditError) -> [UInt8] {
-        try await file("cloudflared-linux-\(processor.rawValue)", limit: ConnectorPackage.maxProgramSize) {
-            Processor(elfHeader: $0) == processor ? nil : "it isn't a Linux program for \(processor.rawValue)"
-        }
-    }
 
     /// Returns a file of the release. `problem` says what is wrong with its content, if anything is.
     package func file(_ name: String, limit: Int, problem: ([UInt8]) -> String? = { _ in nil })

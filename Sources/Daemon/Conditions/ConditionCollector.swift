@@ -35,7 +35,6 @@ struct ConditionCollector {
         all += ConflictConditions(node: node).all
         all += snapshot.settingsWarnings.conditions(node)
         all += SharingReporting.conditions(snapshot, node)
-        all += (TunnelStatusBuilder.status(snapshot, of: node) ?? []).flatMap(TunnelStatusBuilder.conditions)
         all += HomeUpstreamRule(node.members)?.conditions(configuration.apps) ?? []
         return all + snapshot.jobs.flatMap { $0.conditions(snapshot.view, at: now) }
     }

@@ -28,7 +28,6 @@ struct DashboardService: Service {
         var backend = Self.makeBackend(daemonState, authenticator: access.authenticator)
         backend.passwords = access.passwords
         backend.releases = releases
-        backend.connectors = CloudflaredInstaller(daemonState: daemonState)
         backend.probeURL = { daemonState.snapshot.jobs.first((any BrowserProbe).self)?.probeURL }
         self.backend = backend
         self.access = access

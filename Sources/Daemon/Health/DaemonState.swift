@@ -106,8 +106,6 @@ final class DaemonState: Sendable {
         var readResponseCounts: (@Sendable () -> ResponseCounts?)?
         /// The jobs, which add their parts to the status, the metrics and the alerts.
         var jobs: [any Job] = []
-        /// The state of the tunnels' connectors.
-        @Boxed var connectors = ConnectorsSnapshot()
         /// Since when each condition holds.
         var conditionTracker = ConditionTracker()
         /// The conditions that the peers have sent.

@@ -28,6 +28,7 @@ struct DaemonInterfaces: FeatureContext {
         NodeService(daemonState: parts.daemonState, mailbox: parts.mailbox, apps: parts.apps)
     }
     var machine: any MachineAccess { parts }
+    var connectors: any ConnectorHosting { parts }
     var data: any DataFolder { parts }
     var apps: any AppHosting { parts.apps }
     var appState: any AppStateAccess { parts.apps }

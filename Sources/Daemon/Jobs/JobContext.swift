@@ -20,6 +20,7 @@ struct JobContext: Sendable {
     let publisher: FolderPublisher
     let scrubber: StoreScrubber
     let site: ServedSite
+    let drain: DrainSwitch
     let siteMonitor: SiteSettingsMonitor
     let apps: AppRouting
     let files: NodeFiles

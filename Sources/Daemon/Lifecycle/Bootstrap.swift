@@ -128,8 +128,6 @@ struct Bootstrap {
             releases: dashboardReleases,
             access: AccessService(files: files, daemonState: daemonState, mailbox: mailbox, logger: logger),
             daemonState: daemonState, logger: logger)
-        let tunnels = TunnelService(
-            store: store, site: site, drain: drain, daemonState: daemonState, mailbox: mailbox, logger: logger)
         let reloader = ConfigurationReloader()
         // The reload that needs a restart also publishes the site folder.
         let restart = RestartTrigger(shutdown) { [folderPublisher] in
@@ -143,7 +141,7 @@ struct Bootstrap {
                 dashboard,
                 privatePages, daemonState, threshold, mailbox, site, apps,
                 // After `site`, whose aliases are certificate names, and before `web`, which uses these two.
-                sharedFiles, accessLog, web, tunnels, jobSettings,
+                sharedFiles, accessLog, web, jobSettings,
             ],
             sharedFiles: sharedFiles, mailbox: mailbox, fileWriter: fileWriter, daemonState: daemonState,
             restart: restart, logger: logger)
@@ -154,8 +152,9 @@ struct Bootstrap {
         let jobs = Jobs(
             JobContext(
                 daemonState: daemonState, mailbox: mailbox, settings: settingsService, releaseManager: releaseManager,
-                publisher: folderPublisher, scrubber: scrubber, site: site, siteMonitor: siteSettingsMonitor,
-                apps: apps, files: files, fileWriter: fileWriter, logHistory: logHistory, logger: logger,
+                publisher: folderPublisher, scrubber: scrubber, site: site, drain: drain,
+                siteMonitor: siteSettingsMonitor, apps: apps, files: files, fileWriter: fileWriter,
+                logHistory: logHistory, logger: logger,
                 serveLinkedHome: { [weak web] in web?.serveLinkedHome(on: $0) ?? false }))
         jobSettings.set(jobs)
         await sharedFiles.installCertificates()
@@ -174,7 +173,7 @@ struct Bootstrap {
                 reloader: reloader, settings: settingsService, settingsCommands: settingsCommands,
                 drain: drain, site: site,
                 activator: activator,
-                fetcher: fetcher, apps: apps, tunnels: tunnels,
+                fetcher: fetcher, apps: apps,
                 jobs: jobs,
                 shutdown: shutdown,
                 logger: logger))
@@ -207,8 +206,7 @@ struct Bootstrap {
             .named(nodeThread),
             .named(jobs.earlyCallService),
             .named(jobs.runner(stopping: .beforeNode)),
-            // Stops first, while the node still answers the connectors' last requests.
-            .named(KeptAliveService(tunnels)),
+            .named(jobs.runner(stopping: .first)),
             .named(restart, onSuccess: .gracefullyShutdownGroup),
         ]
         let group = ServiceGroup(

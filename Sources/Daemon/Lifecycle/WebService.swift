@@ -96,7 +96,7 @@ final class WebService: Service {
             statistics.requestsInFlight += base.apps.inboundTunnelCount()
         }
         // A drain isn't finished while a tunnel's connector may still bring requests.
-        if drain.timeOutOfService != nil { statistics.requestsInFlight += daemonState.snapshot.connectors.runningCount }
+        if drain.timeOutOfService != nil { statistics.requestsInFlight += daemonState.connectors?.runningCount ?? 0 }
         return statistics
     }
 
@@ -160,6 +160,21 @@ extension HTTPServer.Configuration {
         (headTimeout, idleTimeout) = (limits.requestTimeout, limits.idleTimeout)
         (writeTimeout, maximumBufferedBytes) = (limits.writeTimeout, limits.maxBufferedBytes)
         (uploadTimeout, maximumUploadSize) = (limits.uploadTimeout, UInt64(limits.maxUploadSize))
+    }
+}
+
+extension ConnectorTrust {
+    /// Creates the trust for the requests at a tunnel's port.
+    fileprivate init(_ tunnel: Configuration.Tunnel) {
+        self.init()
+        for header in tunnel.trustedHeaders {
+            switch header {
+            case .cfConnectingIP: addressHeader = .cfConnectingIP
+            case .realIP: addressHeader = .realIP
+            case .forwardedFor: addressHeader = .forwardedFor
+            case .forwardedProto: includesScheme = true
+            }
+        }
     }
 }
 

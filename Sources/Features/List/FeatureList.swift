@@ -15,6 +15,7 @@ internal import Mirrors
 internal import SiteCertificates
 internal import SystemUpdates
 internal import Telemetry
+internal import Tunnels
 internal import Visitors
 
 /// Registers the features of this program. Their settings and conditions are listed in this order.
@@ -27,6 +28,7 @@ package func registerFeatures() {
         InternetFeature.self,
         HomesFeature.self,
         CertificatesFeature.self,
+        TunnelsFeature.self,
         DNSFeature.self,
         AlertsFeature.self,
         VisitorsFeature.self,

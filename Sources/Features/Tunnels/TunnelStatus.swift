@@ -1,11 +1,11 @@
 internal import Settings
 
 /// A tunnel, and its connector on each node.
-public struct TunnelStatus: Codable, Hashable, Sendable {
+package struct TunnelStatus: Codable, Hashable, Sendable {
     /// The connector on one node.
-    public struct Connector: Codable, Hashable, Sendable {
+    struct Connector: Codable, Hashable, Sendable {
         /// What a connector does.
-        public enum State: String, CaseIterable, Codable, Sendable {
+        enum State: String, CaseIterable, Codable, Sendable {
             /// It is ready for visitors. For a `command`, that means that it has run for three seconds.
             case connected
             /// It runs, but isn't ready.
@@ -27,7 +27,7 @@ public struct TunnelStatus: Codable, Hashable, Sendable {
         }
 
         /// Where a node is in changing to new settings or a new program.
-        public enum Update: String, CaseIterable, Codable, Sendable {
+        enum Update: String, CaseIterable, Codable, Sendable {
             /// The node waits for its turn.
             case waiting
             /// The new connector isn't ready yet.
@@ -37,20 +37,15 @@ public struct TunnelStatus: Codable, Hashable, Sendable {
         }
 
         /// The node's ID.
-        public var node: String
+        var node: String
         /// The node's name.
-        public var name: String
+        var name: String
         /// What the connector does.
-        public var state: State
+        var state: State
         /// The progress of a change; nil if none is due.
-        public var update: Update?
+        var update: Update?
         /// Whether the connector should be ready, and hasn't been for ten seconds.
-        public var needsAttention = false
-
-        /// Creates a connector's status.
-        public init(node: String, name: String, state: State) {
-            (self.node, self.name, self.state) = (node, name, state)
-        }
+        var needsAttention = false
 
         enum CodingKeys: String, CodingKey {
             case node, name, state, update
@@ -59,21 +54,22 @@ public struct TunnelStatus: Codable, Hashable, Sendable {
     }
 
     /// The tunnel's name.
-    public var name: String
+    package var name: String
     /// `cloudflare` or `command`.
-    public var kind: String
+    var kind: String
     /// The port on `localhost` to which the connector sends visitors.
-    public var port: UInt16
+    var port: UInt16
     /// The first digits of the ID of its program's release; nil if it has no program.
-    public var program: String?
+    var program: String?
     /// The connectors of the nodes that are alive, sorted by name.
-    public var connectors: [Connector]
+    var connectors: [Connector]
 
     /// Whether the connector is cloudflared.
-    public var isCloudflare: Bool { kind == Configuration.Tunnel.Kind.cloudflare.rawValue }
+    var isCloudflare: Bool { kind == Configuration.Tunnel.Kind.cloudflare.rawValue }
 
-    /// Creates a tunnel's status.
-    public init(name: String, kind: String, port: UInt16, program: String?, connectors: [Connector]) {
-        (self.name, self.kind, self.port, self.program, self.connectors) = (name, kind, port, program, connectors)
-    }
+    /// The URL to which the connector must send visitors.
+    var service: String { "http://localhost:\(port)" }
+
+    /// Whether the connector is ready on any node.
+    package var isConnected: Bool { connectors.contains { $0.state == .connected } }
 }

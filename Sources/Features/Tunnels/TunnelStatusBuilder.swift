@@ -1,6 +1,5 @@
 internal import Alerting
 internal import Balancing
-internal import ControlAPI
 internal import FeatureKit
 internal import Membership
 internal import NodeCore
@@ -9,24 +8,17 @@ internal import Releases
 internal import Settings
 internal import Wire
 
-/// The connectors of all nodes at one moment.
-struct ConnectorsSnapshot: Equatable, Sendable {
-    /// The number of connectors that run on this node.
-    var runningCount = 0
-    var reports: [NodeID: [ConnectorReport]] = [:]
-}
-
 /// Builds the tunnel section of the status report, and its conditions.
 enum TunnelStatusBuilder {
     /// The status of each tunnel; nil if there are no tunnels.
-    static func status(_ snapshot: DaemonState.Snapshot, of node: NodeSnapshot) -> [TunnelStatus]? {
-        guard !snapshot.configuration.tunnels.isEmpty else { return nil }
+    static func status(_ view: NodeView, reports: [NodeID: [ConnectorReport]]) -> [TunnelStatus]? {
+        guard let node = view.node, !view.configuration.tunnels.isEmpty else { return nil }
         let names = node.memberNames
-        return snapshot.configuration.tunnels.map { tunnel in
+        return view.configuration.tunnels.map { tunnel in
             let connectors = node.members.filter { $0.state == .alive }.map { member in
                 var connector = TunnelStatus.Connector(
                     node: "\(member.id)", name: names[member.id] ?? member.id.short, state: .absent)
-                if let report = snapshot.connectors.reports[member.id]?.first(where: { $0.tunnel == tunnel.name }) {
+                if let report = reports[member.id]?.first(where: { $0.tunnel == tunnel.name }) {
                     (connector.state, connector.update) = (state(report.state), update(report.update))
                     connector.needsAttention = report.needsAttention
                 }
@@ -52,7 +44,7 @@ enum TunnelStatusBuilder {
                 groups.append((advice, [name]))
             }
         }
-        let isDown = !tunnel.connectors.contains { $0.state == .connected }
+        let isDown = !tunnel.isConnected
         let isShared = tunnel.name != Configuration.Tunnel.unsharedName
         let user = isShared ? "visitor" : "other home"
         let effect = isDown ? "No \(user) reaches this cluster through it." : "Visitors reach the other nodes."

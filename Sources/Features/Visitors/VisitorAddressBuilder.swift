@@ -6,6 +6,7 @@ internal import Homes
 internal import NodeCore
 internal import Outside
 internal import Settings
+internal import Tunnels
 internal import Wire
 
 /// Builds the status field `addresses`.
@@ -65,9 +66,8 @@ struct VisitorAddressBuilder {
         let doubt = "It is connected. To have it checked from outside, add your site's name to http.status_names."
         let hasName = !names.publicNames.isEmpty
         return tunnels.map { tunnel in
-            let isConnected = tunnel.connectors.contains { $0.state == .connected }
-            return Self.entry(
-                .tunnel, tunnel.name, problem: isConnected ? problem(.offline) : "No Pi is connected.",
+            Self.entry(
+                .tunnel, tunnel.name, problem: tunnel.isConnected ? problem(.offline) : "No Pi is connected.",
                 doubt: hasName ? nil : doubt)
         }
     }

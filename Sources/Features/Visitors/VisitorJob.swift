@@ -8,6 +8,7 @@ internal import NodeCore
 internal import Outside
 internal import Settings
 internal import Synchronization
+internal import Tunnels
 internal import Wire
 
 /// Checks what visitors get: every node in its own network, and the worker also from outside.
@@ -107,6 +108,6 @@ final class VisitorJob: Job {
             context: context, names: context.sites.visitorNames(on: node), node: node, conditions: conditions)
         report[.addresses] =
             builder.lan(answering: answering) + builder.publicNames(working: node.records.names(for: Self.stateKey))
-            + builder.tunnels(report.tunnels ?? []) + builder.homes(context.homes.linked)
+            + builder.tunnels(report[.tunnels] ?? []) + builder.homes(context.homes.linked)
     }
 }

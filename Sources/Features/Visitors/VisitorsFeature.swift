@@ -2,6 +2,7 @@ package import Alerting
 package import ControlAPI
 package import FeatureKit
 internal import Internet
+internal import Tunnels
 
 /// Checks what visitors get, with requests like theirs, and whether the home is online.
 ///
@@ -9,7 +10,7 @@ internal import Internet
 /// for the public names. `OfflineJob` tells a dead connection from the failures that it causes.
 package enum VisitorsFeature: Feature {
     package static let name = "visitors"
-    package static var dependencies: [any Feature.Type] { [InternetFeature.self] }
+    package static var dependencies: [any Feature.Type] { [InternetFeature.self, TunnelsFeature.self] }
     package static var conditions: [Condition.Code] { [.appVisitFailed, .publicDown, .portForwarding] }
     package static var statusFields: [any AnyStatusField] { [StatusField.addresses] }
 

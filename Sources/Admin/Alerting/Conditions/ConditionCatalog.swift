@@ -120,9 +120,6 @@ extension Condition.Code {
     package static let tunnelDown = Self(
         "tunnel_down", .outage, .tunnels, "The tunnel % is down", of: .tunnel,
         causes: [.offline, .isolated, .noNodeServes])
-    package static let tunnelDegraded = Self(
-        "tunnel_degraded", .risk, .tunnels, "The tunnel % fails on some Pis", of: .tunnel, traits: .noLight,
-        causes: [.offline, .nodeOffline], ownCauses: [.tunnelDown])
     package static let dnsProvider = Self(
         "dns_provider", .risk, .dns, "Bramble can't update DNS", causes: [.offline, .isolated])
     package static let dnsName = Self("dns_name", .risk, .dns, "Bramble can't update %", causes: [.dnsProvider])
@@ -186,7 +183,7 @@ extension Condition.Code {
         .appMissing, .serviceDown, .releaseBehind, .releasePort, .releaseDamaged, .siteFolder, .filesSkipped, .webPort,
         .accessLog, .visitFailed, .settingsFile, .editRefused, .settingsRemoved,
         .settingsConflict, .settingsBehind, .settingsDiffer, .settingsDamaged, .stateLost, .stateRepaired, .sharedFile,
-        .tunnelDown, .tunnelDegraded, .dnsProvider, .dnsName, .dnsFailover, .nodeOffline,
+        .tunnelDown, .dnsProvider, .dnsName, .dnsFailover, .nodeOffline,
         .undervoltage, .heat, .cardFull, .cardFailing, .cardReadOnly, .updating, .drained, .joinRequest,
         .awaitingAdmission, .foreignTraffic, .nameTaken, .nodeLimited, .pagesClosed, .netlifyRules, .siteContent,
         .settingUnused, .releaseConflict,

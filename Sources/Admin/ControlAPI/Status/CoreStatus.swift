@@ -28,8 +28,6 @@ public struct CoreStatus: Codable, Hashable, Sendable {
     public var apps: [AppStatus]?
     /// The TCP services at the floating addresses; nil if there are none.
     public var services: [ServiceStatus]?
-    /// The tunnels and their connectors; nil if there are none.
-    public var tunnels: [TunnelStatus]?
     /// Whether the node is able to serve.
     public var health: HealthStatus
     /// The counts of dropped datagrams.
@@ -73,7 +71,6 @@ public struct CoreStatus: Codable, Hashable, Sendable {
     enum CodingKeys: String, CodingKey {
         case version, node, cluster, floating, sharing, lease, pairing, site, apps, services, health
         case drops, http, lights, lifelines, warnings
-        case tunnels
         case problems = "troubles"
         case dashboard, conditions
         case realTime = "real_time"

@@ -19,8 +19,6 @@ public struct Backend: Sendable {
     public var releases: (any ReleaseStore)?
     /// Signs in and out, and sets the passwords.
     public var passwords: PasswordService?
-    /// Downloads the programs of tunnels.
-    public var connectors: (any ConnectorInstaller)?
     /// Returns the one URL of the site that pages may request, for a drill.
     public var probeURL: @Sendable () -> String? = { nil }
     /// The events of `GET /api/stream`.

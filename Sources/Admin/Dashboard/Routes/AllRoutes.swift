@@ -10,7 +10,7 @@ extension Route {
         SiteRoutes.all,
         StatusRoutes.all,
         NodeRoutes.all,
-        SettingsRoutes.all, TunnelRoutes.all,
+        SettingsRoutes.all,
         SessionRoutes.all, PasswordRoutes.all, TokenRoutes.all,
     ]
 }

@@ -39,7 +39,6 @@ public struct StatusRenderer: Sendable {
         if !report.cluster.members.isEmpty { blocks.append(memberTable) }
         if !report.floating.isEmpty { blocks.append(floatingAddressTable) }
         blocks += featureBlocks
-        if let tunnels = report.tunnels { blocks.append(TunnelTable(tunnels, terminal: terminal).lines) }
         blocks.append(detailLines)
         return Array(blocks.joined(separator: [""]))
     }

@@ -27,7 +27,6 @@ struct NodeSetup: Sendable {
     var activator: ReleaseActivator
     var fetcher: ReleaseFetcher
     var apps: AppRouting
-    var tunnels: TunnelService
     var jobs: Jobs
     var shutdown: Shutdown
     var logger: Logger

@@ -45,7 +45,6 @@ enum StatusBuilder {
         report.lease = LeaseReporting.report(node, names, at: now)
         report.services = SharingReporting.services(snapshot, node)
         report.sharing = SharingReporting.status(snapshot, node, names)
-        report.tunnels = TunnelStatusBuilder.status(snapshot, of: node)
         report.pairing = node.pairing.map { PairingReport($0, at: now) }
         report.cluster.keys = KeyReporting.report(node, file: snapshot.configuredKeys)
         for job in snapshot.jobs { job.addStatus(snapshot.view, at: now, to: &report) }

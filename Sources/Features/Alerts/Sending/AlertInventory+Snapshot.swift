@@ -14,7 +14,6 @@ extension AlertInventory {
         let isWorkElsewhere = records[WorkingHome.key].flatMap { homes?.other($0.home) } != nil
         add(node.members, unseen: node.unseenPeers, records: records)
         add(.app, configuration.apps.map(\.name))
-        add(.tunnel, configuration.tunnels.map(\.name))
         for job in jobs {
             for (kind, names) in job.alertSubjects(in: configuration) {
                 add(kind, names, isReportedElsewhere: job.scope == .allHomes && isWorkElsewhere)

@@ -1,21 +1,22 @@
 internal import Glibc
-public import LinuxPlatform
-public import Settings
+internal import LinuxPlatform
+internal import OperatorTools
+internal import Settings
 internal import SystemPackage
 
 /// A connector's program, packed like an app's, with one archive for each processor.
-public final class ConnectorPackage {
+final class ConnectorPackage {
     /// The maximum size of a program in bytes.
-    public static let maxProgramSize = 128 << 20
+    static let maxProgramSize = 128 << 20
 
     /// The package to publish.
-    public let package: AppPackage
+    let package: AppPackage
     private let scratch: TemporaryFolder
     /// The processors that have a program. Nil stands for a script, which runs on all.
     private var processors: [Processor?] = []
 
     /// Creates an empty package in temporary folders.
-    public init() throws(FileEditError) {
+    init() throws(FileEditError) {
         do {
             (package, scratch) = (try AppPackage(), try TemporaryFolder())
         } catch {
@@ -24,7 +25,7 @@ public final class ConnectorPackage {
     }
 
     /// Deletes the temporary folders. It may be called on any thread.
-    public var cleanUp: @Sendable () -> Void {
+    var cleanUp: @Sendable () -> Void {
         { [package, scratch] in
             package.remove()
             scratch.remove()
@@ -32,12 +33,12 @@ public final class ConnectorPackage {
     }
 
     /// Whether there is a program that runs on `processor`.
-    public func hasProgram(for processor: Processor) -> Bool {
+    func hasProgram(for processor: Processor) -> Bool {
         processors.contains(processor) || processors.contains(nil)
     }
 
     /// Adds the executable at `path`. It may be a script if `allowsScript` is true.
-    public func add(file path: String, allowsScript: Bool) async throws(FileEditError) {
+    func add(file path: String, allowsScript: Bool) async throws(FileEditError) {
         let name = TerminalText.escape(path)
         let bytes: [UInt8]
         do throws(SystemError) { bytes = try WholeFile.read(path, limit: Self.maxProgramSize + 1) } catch {
@@ -60,7 +61,7 @@ public final class ConnectorPackage {
     }
 
     /// Adds a program that has been checked.
-    public func add(_ program: [UInt8], for processor: Processor?) async throws(FileEditError) {
+    func add(_ program: [UInt8], for processor: Processor?) async throws(FileEditError) {
         let path = scratch.filePath("run")
         defer { unlink(path) }
         do {

@@ -1,10 +1,10 @@
-import ArgumentParser
-import ControlAPI
-import Glibc
-import OperatorTools
-import Settings
+internal import ArgumentParser
+internal import ControlAPI
+internal import Glibc
+internal import OperatorTools
+internal import Settings
 
-extension Tunnel {
+extension TunnelCommand {
     struct Add: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "add",
@@ -59,7 +59,7 @@ extension Tunnel {
         @OptionGroup var options: SettingsOptions
 
         func validate() throws {
-            _ = try Tunnel.pseudoHost(for: name)
+            _ = try TunnelCommand.pseudoHost(for: name)
             if command == nil, !files.isEmpty || !trustedHeaders.isEmpty {
                 throw ValidationError("--file and --trust-header need --command.")
             }
@@ -68,7 +68,7 @@ extension Tunnel {
 
         func run() async throws {
             let status = try options.daemon.client.requireStatus()
-            let existing = status.tunnels?.first { $0.name == name }
+            let existing = status[.tunnels]?.first { $0.name == name }
             let entry: TunnelEntry
             do throws(FileEditError) { entry = try makeEntry(status) } catch { throw Output.report(error) }
             let isCloudflare = entry.kind == .cloudflare
@@ -86,7 +86,7 @@ extension Tunnel {
                 _ = try options.fetch(\.change, .set(path: "tunnel.\(name)", value: entry.value))
             } catch {
                 if publishes, existing == nil {
-                    _ = try? options.daemon.client.send(RemoveSite(site: try Tunnel.pseudoHost(for: name)))
+                    _ = try? options.daemon.client.send(RemoveSite(site: try TunnelCommand.pseudoHost(for: name)))
                 }
                 throw error
             }

@@ -1,14 +1,13 @@
-import ArgumentParser
-import BrambleDaemon
-import ControlAPI
-import Glibc
-import LinuxPlatform
-import OperatorTools
-import Publishing
-import Settings
-import Wire
+internal import ArgumentParser
+internal import ControlAPI
+internal import Glibc
+internal import LinuxPlatform
+internal import OperatorTools
+internal import Publishing
+internal import Settings
+internal import Wire
 
-struct Tunnel: ParsableCommand {
+struct TunnelCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "tunnel",
         abstract: "Bring visitors from the Internet to all nodes, without an open port.",
@@ -36,7 +35,7 @@ struct Tunnel: ParsableCommand {
 
     /// Returns the status of a tunnel. If there is none with this name, prints that and throws exit code 1.
     static func require(_ name: String, from client: ControlClient) throws -> TunnelStatus {
-        guard let tunnel = try client.requireStatus().tunnels?.first(where: { $0.name == name }) else {
+        guard let tunnel = try client.requireStatus()[.tunnels]?.first(where: { $0.name == name }) else {
             throw Output.report(FileEditError("there is no tunnel called \(name). `bramble tunnel list` shows them."))
         }
         return tunnel
@@ -55,10 +54,12 @@ struct Tunnel: ParsableCommand {
         @OptionGroup var options: SettingsOptions
 
         func run() throws {
-            try options.print(try options.daemon.client.requireStatus().tunnels ?? []) { tunnels in
+            try options.print(try options.daemon.client.requireStatus()[.tunnels] ?? []) { tunnels in
                 if tunnels.isEmpty { return "There is no tunnel. `bramble tunnel add cloudflare` makes one.\n" }
-                return TunnelTable(tunnels, terminal: .detect(descriptor: STDOUT_FILENO)).lines.map { $0 + "\n" }
-                    .joined()
+                return TunnelTable(tunnels: tunnels, terminal: .detect(descriptor: STDOUT_FILENO)).lines.map {
+                    $0 + "\n"
+                }
+                .joined()
             }
         }
     }
@@ -85,10 +86,10 @@ struct Tunnel: ParsableCommand {
         @OptionGroup var rollout: TunnelRollout
         @OptionGroup var options: SettingsOptions
 
-        func validate() throws { _ = try Tunnel.pseudoHost(for: name) }
+        func validate() throws { _ = try TunnelCommand.pseudoHost(for: name) }
 
         func run() async throws {
-            let tunnel = try Tunnel.require(name, from: options.daemon.client)
+            let tunnel = try TunnelCommand.require(name, from: options.daemon.client)
             guard tunnel.isCloudflare || !program.files.isEmpty else {
                 throw Output.report(FileEditError("Bramble can only download cloudflared. Name a file with --program."))
             }
@@ -113,12 +114,12 @@ struct Tunnel: ParsableCommand {
 
         @OptionGroup var options: SettingsOptions
 
-        func validate() throws { _ = try Tunnel.pseudoHost(for: name) }
+        func validate() throws { _ = try TunnelCommand.pseudoHost(for: name) }
 
         func run() throws {
             // The program also goes if only it is left, as after `bramble config unset`.
-            let removeProgram = RemoveSite(site: try Tunnel.pseudoHost(for: name))
-            if try options.daemon.client.requireStatus().tunnels?.contains(where: { $0.name == name }) != true,
+            let removeProgram = RemoveSite(site: try TunnelCommand.pseudoHost(for: name))
+            if try options.daemon.client.requireStatus()[.tunnels]?.contains(where: { $0.name == name }) != true,
                 let reply = try? options.daemon.client.send(removeProgram)
             {
                 return try options.print(reply) { _ in

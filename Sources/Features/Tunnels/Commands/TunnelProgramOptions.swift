@@ -1,8 +1,8 @@
-import ArgumentParser
-import ControlAPI
-import LinuxPlatform
-import OperatorTools
-import Settings
+internal import ArgumentParser
+internal import ControlAPI
+internal import LinuxPlatform
+internal import OperatorTools
+internal import Settings
 
 /// The options that say where a tunnel's program comes from, with the code that gives it to all nodes.
 struct TunnelProgramOptions: ParsableArguments {
@@ -23,7 +23,7 @@ struct TunnelProgramOptions: ParsableArguments {
     func validate() throws {
         guard let from else { return }
         guard files.isEmpty else { throw ValidationError("Use --program or --from, not both.") }
-        guard TunnelEntry.isValidMirror(from) else {
+        guard TunnelEntry.isValidDownloadFolder(from) else {
             throw ValidationError("--from must be an address that starts with https://.")
         }
     }
@@ -45,7 +45,7 @@ struct TunnelProgramOptions: ParsableArguments {
             throw Output.report(FileEditError("\(error) Nothing was changed."))
         }
         try ProgramDistribution.publish(
-            program.package.folder, as: try Tunnel.pseudoHost(for: name), origin: "tunnel \(name)", daemon)
+            program.package.folder, as: try TunnelCommand.pseudoHost(for: name), origin: "tunnel \(name)", daemon)
     }
 
     private func download(into program: ConnectorPackage) async throws(FileEditError) {
@@ -56,6 +56,18 @@ struct TunnelProgramOptions: ParsableArguments {
             }
         } catch {
             throw FileEditError("\(error) You can download it elsewhere, and name the file with --program.")
+        }
+    }
+}
+
+extension ProgramDownload {
+    /// The folder of Cloudflare's latest release.
+    fileprivate static let latestCloudflared = "https://github.com/cloudflare/cloudflared/releases/latest/download"
+
+    /// Returns cloudflared for `processor`, after checking that it is a program for it.
+    fileprivate func cloudflared(for processor: Processor) async throws(FileEditError) -> [UInt8] {
+        try await file("cloudflared-linux-\(processor.rawValue)", limit: ConnectorPackage.maxProgramSize) {
+            Processor(elfHeader: $0) == processor ? nil : "it isn't a Linux program for \(processor.rawValue)"
         }
     }
 }

@@ -1,9 +1,9 @@
-import Alerting
-import ArgumentParser
-import ControlAPI
-import Glibc
-import OperatorTools
-import Settings
+internal import Alerting
+internal import ArgumentParser
+internal import ControlAPI
+internal import Glibc
+internal import OperatorTools
+internal import Settings
 
 /// The options for waiting until a tunnel's connectors are ready, with the code that waits.
 struct TunnelRollout: ParsableArguments {
@@ -33,7 +33,7 @@ struct TunnelRollout: ParsableArguments {
         let deadline = ContinuousClock.now + .seconds(timeout)
         var (lastUnready, lastUntroubled) = (ContinuousClock.now, ContinuousClock.now)
         while true {
-            let (tunnel, now) = (try Tunnel.require(name, from: client), ContinuousClock.now)
+            let (tunnel, now) = (try TunnelCommand.require(name, from: client), ContinuousClock.now)
             let expected = tunnel.connectors.filter { $0.state != .stopped && $0.state != .absent }
             let ready = expected.count { $0.state == .connected && $0.update == nil }
             if ready < expected.count { lastUnready = now }

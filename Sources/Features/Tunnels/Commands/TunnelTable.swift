@@ -1,18 +1,13 @@
-public import ControlAPI
+internal import OperatorTools
 internal import Settings
 
 /// Renders the tunnels and their connectors, for `bramble status` and `bramble tunnel list`.
-public struct TunnelTable {
-    private let tunnels: [TunnelStatus]
-    private let terminal: TerminalInfo
-
-    /// Creates a table that fits `terminal`.
-    public init(_ tunnels: [TunnelStatus], terminal: TerminalInfo) {
-        (self.tunnels, self.terminal) = (tunnels, terminal)
-    }
+struct TunnelTable {
+    let tunnels: [TunnelStatus]
+    let terminal: TerminalInfo
 
     /// The rendered lines.
-    public var lines: [String] {
+    var lines: [String] {
         var table = TextTable(header: ["  tunnel", "node", "connector", "service"])
         for tunnel in tunnels {
             for (index, connector) in tunnel.connectors.enumerated() {
@@ -45,9 +40,4 @@ public struct TunnelTable {
             }
         return state + (connector.update == .waiting ? ", waits to restart" : "")
     }
-}
-
-extension TunnelStatus {
-    /// The URL to which the connector must send visitors.
-    public var service: String { "http://localhost:\(port)" }
 }

@@ -8,7 +8,7 @@ internal import Wire
 
 /// Keeps one tunnel's directory as it should be. The disk is touched on a short-lived thread, because unpacking a
 /// program takes longer than a connector's lease.
-final class TunnelInstaller {
+final class ConnectorInstaller {
     private enum Goal: Equatable {
         case installed(ReleaseID?)
         case removed
@@ -79,7 +79,7 @@ final class TunnelInstaller {
         guard let dueAt, dueAt <= now else { return }
         let (job, directory, isRepeat) = (Job(newGoal), directory, attempts > 0)
         let thread = try? NamedThread(name: "bramble-tunnel") {
-            let outcome = TunnelInstaller.execute(job.goal, in: directory, keeping: kept, isRepeat: isRepeat)
+            let outcome = ConnectorInstaller.execute(job.goal, in: directory, keeping: kept, isRepeat: isRepeat)
             job.outcome.withLock { $0 = outcome }
         }
         if thread != nil { self.job = job }

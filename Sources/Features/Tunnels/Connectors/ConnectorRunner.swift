@@ -1,6 +1,5 @@
 internal import Balancing
 internal import FeatureKit
-internal import HTTPCore
 internal import Logging
 internal import Releases
 internal import Settings
@@ -10,7 +9,7 @@ internal import Wire
 final class ConnectorRunner {
     private let directory: ProgramDirectory
     private let nodeName: String
-    private let installer: TunnelInstaller
+    private let installer: ConnectorInstaller
     private let supervisor: SupervisorConnection
     private let logger: Logger
     private var lifecycle = ConnectorLifecycle()
@@ -20,7 +19,7 @@ final class ConnectorRunner {
 
     init(_ directory: ProgramDirectory, nodeName: String, logger: Logger) {
         (self.directory, self.nodeName, self.logger) = (directory, nodeName, logger)
-        installer = TunnelInstaller(directory, logger: logger)
+        installer = ConnectorInstaller(directory, logger: logger)
         supervisor = SupervisorConnection(directory: directory.appDirectory)
     }
 
@@ -98,20 +97,5 @@ extension ConnectorLaunch {
         // It reads TUNNEL_TOKEN, and gets the service from Cloudflare's dashboard.
         command = "exec \"$PROGRAM\" tunnel --no-autoupdate --metrics 127.0.0.1:\(readinessPort) run"
         stopsGracefully = true
-    }
-}
-
-extension ConnectorTrust {
-    /// Creates the trust for the requests at a tunnel's port.
-    init(_ tunnel: Configuration.Tunnel) {
-        self.init()
-        for header in tunnel.trustedHeaders {
-            switch header {
-            case .cfConnectingIP: addressHeader = .cfConnectingIP
-            case .realIP: addressHeader = .realIP
-            case .forwardedFor: addressHeader = .forwardedFor
-            case .forwardedProto: includesScheme = true
-            }
-        }
     }
 }

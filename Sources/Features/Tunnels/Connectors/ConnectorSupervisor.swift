@@ -1,14 +1,14 @@
 internal import Balancing
 internal import ControlAPI
 internal import Glibc
-public import LinuxPlatform
+internal import LinuxPlatform
 internal import Wire
 
 /// The main process of `bramble-tunnel@.service`. It runs a tunnel's connector inside the sandbox, for as long as the
 /// daemon renews a lease.
 ///
 /// So the connector stops without the daemon's help: at once if the daemon is killed, and after the lease if it hangs.
-public enum ConnectorSupervisor {
+enum ConnectorSupervisor {
     /// How long a connector runs after the daemon's last message.
     private static let lease = Duration.seconds(4)
     /// How long a connector may take to exit when the daemon is gone.
@@ -20,7 +20,7 @@ public enum ConnectorSupervisor {
     /// - Parameters:
     ///   - directory: The tunnel's directory, with the daemon's socket.
     ///   - runtimeDirectory: A private directory in memory, for the token and the files.
-    public static func run(directory: String, runtimeDirectory: String) throws(SystemError) {
+    static func run(directory: String, runtimeDirectory: String) throws(SystemError) {
         guard let daemon = try connect(in: directory) else { return }
         var connector: ConnectorProcess?
         var reply = SupervisorMessage.Reply()

@@ -42,6 +42,7 @@ struct Layer: Sendable {
         .feature("Drill"),
         .feature("Visitors", others: ["NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL"]),
         .feature("DNS"),
+        .feature("Tunnels", others: ["SystemPackage"]),
         .feature("SiteCertificates", folder: "Certificates", others: ["FoundationEssentials", "SwiftASN1", "X509"]),
         .feature("Internet"),
         .feature("Apps"),

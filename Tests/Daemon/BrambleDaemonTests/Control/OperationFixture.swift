@@ -52,7 +52,7 @@ enum OperationFixture {
             node: NodeID(high: 1, low: 1), drainedApps: [], daemonState: state, mailbox: mailbox, logger: logger)
         return JobContext(
             daemonState: state, mailbox: mailbox, settings: settings, releaseManager: releases, publisher: publisher,
-            scrubber: try StoreScrubber(releases, mailbox: mailbox, logger: logger), site: site,
+            scrubber: try StoreScrubber(releases, mailbox: mailbox, logger: logger), site: site, drain: DrainSwitch(),
             siteMonitor: .init(PrivatePages(), site: site, store: store, daemonState: state, logger: logger),
             apps: apps, files: files, fileWriter: fileWriter, logHistory: LogHistory(), logger: logger)
     }
