@@ -71,7 +71,7 @@ struct Bramble: AsyncParsableCommand {
             let arguments = SettingsArguments.protectingValue(
                 in: TypedArguments.trimming(Array(CommandLine.arguments.dropFirst())))
             if let problem = SettingsArguments.usageProblem(in: arguments, subcommands: Config.subcommandNames)
-                ?? MisplacedSecret.usageProblem(in: arguments)
+                ?? MisplacedSecret(in: arguments, of: self).usageProblem
             {
                 throw Output.report(ValidationError(problem), code: ExitCode.validationFailure.rawValue)
             }
@@ -87,15 +87,9 @@ struct Bramble: AsyncParsableCommand {
     private static func parseMaskingSecrets(_ arguments: [String]) throws -> any ParsableCommand {
         do { return try parseAsRoot(arguments) } catch {
             guard exitCode(for: error) != .success,
-                let problem = MisplacedSecret.masking(
-                    message(for: error), arguments: arguments, commandAdvice: secretAdvice(arguments.first))
+                let problem = MisplacedSecret(in: arguments, of: self).masking(message(for: error))
             else { throw error }
             throw Output.report(ValidationError(problem), code: ExitCode.validationFailure.rawValue)
         }
-    }
-
-    private static func secretAdvice(_ name: String?) -> String? {
-        let command = configuration.subcommands.first { $0.configuration.commandName == name }
-        return (command as? any SecretPromptingCommand.Type)?.secretAdvice
     }
 }

@@ -170,3 +170,10 @@ struct AlertCommand: ParsableCommand {
         func run() throws { try options.change(.unset(path: try AlertCommand.path(for: name))) }
     }
 }
+
+extension AlertCommand: SecretPromptingCommand {
+    static func secretAdvice(for arguments: [String]) -> String? {
+        "A URL or a token doesn't go on the command line: `bramble alert add NAME` asks for it. See `bramble alert "
+            + "--help`."
+    }
+}

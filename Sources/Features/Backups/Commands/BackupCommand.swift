@@ -19,3 +19,7 @@ struct BackupCommand: ParsableCommand {
             """,
         subcommands: [BackupKey.self, BackupCreate.self, BackupNow.self, BackupList.self])
 }
+
+extension BackupCommand: SecretPromptingCommand {
+    static func secretProblem(in arguments: [String]) -> String? { RestoreCommand.secretProblem(in: arguments) }
+}

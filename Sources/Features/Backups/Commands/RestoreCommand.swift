@@ -1,6 +1,6 @@
-internal import Glibc
 internal import ArgumentParser
 internal import ControlAPI
+internal import Glibc
 internal import OperatorTools
 internal import Settings
 
@@ -150,5 +150,14 @@ struct RestoreCommand: ParsableCommand {
             let nodes = Dictionary(assignments.map { ($0.old, $0.new) }) { $1 }
             try options.execute(RestoreRequest(.assign, options: RestoreOptions(nodes: nodes)))
         }
+    }
+}
+
+extension RestoreCommand: SecretPromptingCommand {
+    /// A key with a typo is still a secret.
+    static func secretProblem(in arguments: [String]) -> String? {
+        guard arguments.contains(where: { $0.uppercased().contains("AGE-SECRET-KEY-1") }) else { return nil }
+        return "an argument has a recovery key, so nothing was changed. `bramble restore --key-file` takes the "
+            + "name of a file with the key, or - to paste it."
     }
 }

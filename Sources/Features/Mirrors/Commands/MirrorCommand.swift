@@ -6,9 +6,7 @@ internal import OperatorTools
 internal import Settings
 internal import Wire
 
-struct MirrorCommand: ParsableCommand, SecretPromptingCommand {
-    static let secretAdvice =
-        "A secret doesn't go on the command line: `bramble mirror add NAME` asks for it. See `bramble mirror --help`."
+struct MirrorCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "mirror",
         abstract: "Keep a copy of a site in an S3 bucket.",
@@ -191,5 +189,11 @@ struct MirrorCommand: ParsableCommand, SecretPromptingCommand {
             let note = "The copy stays in the bucket, also of pages that become private later. Delete it there.\n"
             try options.print(change) { SettingsText.change($0) + ($0.differences.isEmpty ? "" : note) }
         }
+    }
+}
+
+extension MirrorCommand: SecretPromptingCommand {
+    static func secretAdvice(for arguments: [String]) -> String? {
+        "A secret doesn't go on the command line: `bramble mirror add NAME` asks for it. See `bramble mirror --help`."
     }
 }

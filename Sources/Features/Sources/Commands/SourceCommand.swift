@@ -206,3 +206,12 @@ struct SourceCommand: ParsableCommand {
         }
     }
 }
+
+extension SourceCommand: SecretPromptingCommand {
+    /// `--token` takes no value, and some hosts' tokens are short.
+    static func secretAdvice(for arguments: [String]) -> String? {
+        guard arguments.contains(where: { $0.hasPrefix("--token") }) else { return nil }
+        return "A token or a secret doesn't go on the command line: `bramble source add` asks for it, with --token or "
+            + "--key-id. See `bramble source add --help`."
+    }
+}

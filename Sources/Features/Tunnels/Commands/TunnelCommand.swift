@@ -177,3 +177,17 @@ struct TunnelCommand: ParsableCommand {
         }
     }
 }
+
+extension TunnelCommand: SecretPromptingCommand {
+    private static let tokenAdvice =
+        "A token doesn't go on the command line: `bramble tunnel add NAME` asks for it. NAME is the tunnel's name, "
+        + "such as cloudflare. See `bramble tunnel --help`."
+
+    static func secretAdvice(for arguments: [String]) -> String? { tokenAdvice }
+
+    /// As part of a connector's command, the settings would show a token.
+    static func secretProblem(in arguments: [String]) -> String? {
+        guard arguments.contains(where: { CloudflareToken.find(in: $0) != nil }) else { return nil }
+        return "an argument has a token, so nothing was changed. " + tokenAdvice
+    }
+}
