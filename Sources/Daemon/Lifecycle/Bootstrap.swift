@@ -46,7 +46,6 @@ struct Bootstrap {
         let mailbox: Mailbox
         let selfCheckLoop: SelfCheckLoop
         let accessLog: AccessLog
-        let releasePortMonitor: ReleasePortMonitor
         let folderPublisher: FolderPublisher
         let activator: ReleaseActivator
         let scrubber: StoreScrubber
@@ -82,7 +81,6 @@ struct Bootstrap {
                 translator: { NetlifyImport(of: $0, in: $1, daemonState) },
                 compare: { [folderPublisher] in folderPublisher.compare($0, on: $1) },
                 publish: { [folderPublisher] in folderPublisher.publish($0, $1, reportProgress: $2) })
-            releasePortMonitor = try ReleasePortMonitor(daemonState: daemonState, mailbox: mailbox)
             conditions = ConditionMonitor(daemonState: daemonState, mailbox: mailbox)
             selfCheckLoop = try SelfCheckLoop(
                 nodeName: configuration.node.name,
@@ -195,7 +193,7 @@ struct Bootstrap {
             .named(conditions),
             // Stops before `fileWriter`, which writes the last events.
             .named(jobs.runner(stopping: .afterNode)),
-            .named(releasePortMonitor),
+            .named(ReleasePortMonitor(daemonState: daemonState, mailbox: mailbox)),
             .named(selfCheckLoop),
             .named(KeptAliveService(fileWatcher)),
             .named(reload),

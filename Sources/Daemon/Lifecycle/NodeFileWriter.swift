@@ -133,7 +133,7 @@ final class NodeFileWriter: ThreadService {
 
     let threadName = "bramble-files"
 
-    func run() async throws { try await runThread(stopTimeout: .seconds(3)) }
+    func run() async throws { try await runThreadOnDisk() }
 
     func requestStop() { enqueue { $0.isStopping = true } }
 

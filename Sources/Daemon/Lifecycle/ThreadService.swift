@@ -1,7 +1,6 @@
+internal import FeatureKit
 internal import LinuxPlatform
 internal import ServiceLifecycle
-internal import Synchronization
-internal import Wire
 
 /// A service that runs on its own dedicated thread.
 protocol ThreadService: Service {
@@ -34,29 +33,13 @@ extension ThreadService {
 extension ThreadService where ThreadResult == Void {
     func run() async throws { try await runThread() }
 
-    /// Like `runThread()`, for threads that write to disk. Shutdown must not hang on an unresponsive SD card, so the
-    /// thread and its unwritten data are abandoned after `timeout`.
-    func runThread(stopTimeout timeout: Duration) async throws {
-        let exited = AtomicFlag()
-        _ = try NamedThread(name: threadName) {
-            self.threadMain()
-            exited.set()
+    /// Like `runThread()`, but shutdown waits only briefly, because the thread may hang on the disk.
+    func runThreadOnDisk() async throws {
+        try await NamedThread<Void>.runOnDisk(name: threadName) {
+            threadMain()
+        } stop: {
+            try? await gracefulShutdown()
+            requestStop()
         }
-        try? await gracefulShutdown()
-        requestStop()
-        let deadline = MonotonicClock.now().advanced(by: timeout)
-        // Wait in a new task, because this one may have been cancelled.
-        await Task {
-            while !exited.isSet, MonotonicClock.now() < deadline { try? await Task.sleep(for: .milliseconds(10)) }
-        }.value
     }
-}
-
-/// A thread-safe flag that can only be set.
-private final class AtomicFlag: Sendable {
-    private let value = Atomic(false)
-
-    var isSet: Bool { value.load(ordering: .acquiring) }
-
-    func set() { value.store(true, ordering: .releasing) }
 }

@@ -3,6 +3,7 @@ internal import FeatureKit
 internal import Glibc
 internal import LinuxPlatform
 internal import Logging
+internal import ServiceLifecycle
 internal import Settings
 internal import Synchronization
 internal import WebServer
@@ -47,6 +48,8 @@ final class AccessLog: ThreadService {
     private let logger: Logger
     private let queue: Mutex<Queue>
     private let wakeUp: EventFD
+    /// Whether the log has ever been on. Until then there is no thread.
+    private let isNeeded: LatestValue<Bool>
 
     /// The maximum number of queued entries: a few megabytes.
     private static let capacity = 10_000
@@ -55,7 +58,7 @@ final class AccessLog: ThreadService {
     init(_ http: Configuration.HTTP, daemonState: DaemonState, logger: Logger) throws(SystemError) {
         queue = Mutex(Queue(target: Target(http)))
         (self.daemonState, self.logger) = (daemonState, logger)
-        wakeUp = try EventFD()
+        (wakeUp, isNeeded) = (try EventFD(), LatestValue(http.hasAccessLog))
     }
 
     /// Queues an entry. Never waits for the disk.
@@ -74,7 +77,10 @@ final class AccessLog: ThreadService {
 
     let threadName = "bramble-access"
 
-    func run() async throws { try await runThread(stopTimeout: .seconds(3)) }
+    func run() async throws {
+        await cancelWhenGracefulShutdown { _ = await self.isNeeded.values().contains(true) }
+        if isNeeded.value { try await runThreadOnDisk() }
+    }
 
     func requestStop() {
         queue.withLock { $0.isStopping = true }
@@ -147,6 +153,7 @@ extension AccessLog: SettingsSubscriber {
             if queue.target?.destination != target?.destination { daemonState.update { $0.accessLogProblem = nil } }
             queue.target = target
         }
+        if target != nil { isNeeded.publish(true) }
     }
 }
 

@@ -73,7 +73,7 @@ final class ReleaseActivator: ThreadService {
     }
 
     /// Shutdown waits only briefly: a failing SD card can block a read for minutes, and the store is crash-safe.
-    func run() async throws { try await runThread(stopTimeout: .seconds(3)) }
+    func run() async throws { try await runThreadOnDisk() }
 
     func requestStop() { inbox.post { $0.isStopping = true } }
 

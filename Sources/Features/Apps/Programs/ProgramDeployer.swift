@@ -75,20 +75,15 @@ final class ProgramDeployer: Job {
 
     func run() async throws {
         guard await isNeeded.values().contains(true) else { return }
-        let (wakeUp, hasExited) = (try EventFD(), LatestValue(false))
+        let wakeUp = try EventFD()
         state.withLock { $0.wakeUp = wakeUp }
-        _ = try NamedThread(name: "bramble-programs") {
+        try await NamedThread<Void>.runOnDisk(name: "bramble-programs") {
             self.threadMain(wakeUp)
-            hasExited.publish(true)
+        } stop: {
+            // This ends when the job is cancelled.
+            for await _ in isNeeded.values() {}
+            updateState { $0.isStopping = true }
         }
-        // This ends when the job is cancelled.
-        for await _ in hasExited.values() {}
-        updateState { $0.isStopping = true }
-        // Wait in a task that isn't cancelled, and only briefly: the thread may be blocked on a failing disk.
-        let deadline = ContinuousClock.now + .seconds(3)
-        await Task {
-            while !hasExited.value, .now < deadline { try? await Task.sleep(for: .milliseconds(10)) }
-        }.value
     }
 
     private func updateState(_ body: (inout State) -> Void) {
