@@ -89,7 +89,7 @@ let features: [Target] = [
         exclude: ["Logic"], pages: ["index.js", "advice-rules.js", "bundle.js", "page.js", "state.js"]),
     feature(
         "DeploySources", folder: "Sources",
-        dependencies: ["Deploying", "Backups", "HomeLink", "HTTPCore", "Archives", "SiteRules", system],
+        dependencies: ["Deploying", "Backups", "HTTPCore", "Archives", "SiteRules", system],
         exclude: ["Logic"], pages: ["index.js", "advice-rules.js", "cards.js", "dialogs.js", "style.css"]),
     feature(
         "Mirrors", dependencies: ["DeploySources", "BackupRestore"],
@@ -143,7 +143,7 @@ let layers: [Target] = [
         name: "Dashboard",
         dependencies: [
             "ControlAPI", "Settings", "WebServer", "HTTPCore", "Archives", "Releases", "ClusterState", "Wire",
-            "Publishing", "CDashboardPages", crypto,
+            "Publishing", "LinuxPlatform", "CDashboardPages", crypto,
             logging, lifecycle, nioCore, nioPosix, nioSSL, .product(name: "HummingbirdCore", package: "hummingbird"),
         ], path: "Sources/Admin/Dashboard",
         swiftSettings: small),

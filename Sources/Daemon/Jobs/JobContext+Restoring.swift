@@ -1,7 +1,6 @@
 internal import ClusterState
 internal import ControlAPI
 internal import FeatureKit
-internal import HomeLink
 internal import NodeCore
 internal import Publishing
 internal import Releases
@@ -10,12 +9,6 @@ internal import Wire
 extension JobContext: RestoreAccess {
     var servedRelease: String? { daemonState.snapshot.site?.release }
     var hasRunningDownloads: Bool { releaseManager.hasRunningDownloads }
-
-    func onDiskThread<Value: Sendable>(_ work: @escaping @Sendable () throws(StoreError) -> Value)
-        async throws(StoreError) -> Value
-    {
-        try await DiskThreads.run(work)
-    }
 
     func pin(_ release: ReleaseID) { releaseManager.pin(release) }
 

@@ -2,7 +2,6 @@ internal import Alerting
 internal import ClusterState
 internal import ControlAPI
 internal import FeatureKit
-internal import HomeLink
 internal import LinuxPlatform
 internal import Logging
 internal import Membership
@@ -55,7 +54,9 @@ final class RecoveryJob: Job {
     private func describeLocalSite() async {
         guard let loss = await context.mailbox.updateSite({ site, _ in (site, []) })?.loss else { return }
         let store = context.releaseManager.store
-        let found = try? await DiskThreads.run { LegacyReleases.list(Array(loss.history.prefix(1)), in: store) }
+        let found = try? await BlockingThread.run(name: "bramble-recovery", keepsCapabilities: true) {
+            LegacyReleases.list(Array(loss.history.prefix(1)), in: store)
+        }
         guard let release = found?.first else { return }
         _ = await context.mailbox.updateSite { ((), $0.describeLocalSite(as: release, at: $1)) }
     }
@@ -64,7 +65,8 @@ final class RecoveryJob: Job {
     func editsClosingEarlierReleases(in values: SettingValues) async -> [SettingEdit]? {
         let store = context.releaseManager.store
         guard let site = await context.mailbox.updateSite({ site, _ in (site, []) }) else { return nil }
-        let unlisted = try? await DiskThreads.run { () throws(StoreError) -> [ReleaseID] in
+        let unlisted = try? await BlockingThread.run(name: "bramble-recovery", keepsCapabilities: true) {
+            () -> [ReleaseID] in
             guard let loss = site.loss else { return [] }
             let active = try? store.active
             return try store.releases.filter { $0 != active ?? loss.history.first }
@@ -84,22 +86,25 @@ final class RecoveryJob: Job {
     }
 
     /// Lists the releases that only the disk has under the main site, so that they aren't collected and can be
-    /// downloaded. Returns false if the node has stopped.
+    /// downloaded. Returns false if the node has stopped, or can't start a thread.
     /// - Parameter withHistory: Whether to include the main site's earlier releases.
     private func listOrphans(withHistory: Bool) async -> Bool {
         guard let site = await context.mailbox.updateSite({ site, _ in (site, []) }) else { return false }
         guard let loss = site.loss else { return true }
         let (store, listed) = (context.releaseManager.store, site.report.allReleases.map(\.edition.release))
         let programs = [AppSite.archiveName] + Processor.allCases.map(\.archiveName)
-        let orphans = try? await DiskThreads.run { () throws(StoreError) in
-            let others = try store.releases.filter { id in
+        let orphans = try? await BlockingThread.run(name: "bramble-recovery", keepsCapabilities: true) {
+            () -> [PublishedRelease] in
+            guard let stored = try? store.releases else { return [] }
+            let others = stored.filter { id in
                 !loss.history.contains(id)
                     && (try? store.manifest(id))?.files.contains { programs.contains($0.path) } == false
             }.map { (id: $0, time: (try? store.savedAt($0)) ?? 0) }.sorted { $0.time > $1.time }.map(\.id)
             let all = withHistory ? Array(loss.history.prefix(1)) + others + loss.history.dropFirst() : others
             return all.filter { !listed.contains($0) }.flatMap { LegacyReleases.list([$0], in: store) }
         }
-        guard let orphans, !orphans.isEmpty else { return true }
+        guard let orphans else { return false }
+        guard !orphans.isEmpty else { return true }
         let kept = Array(orphans.prefix(ReleaseList.maxUnnumbered))
         note(
             "The card had \(HumanFormat.count(orphans.count, "release")) that belonged to no known site. You find \(kept.count) among the main "
@@ -111,8 +116,10 @@ final class RecoveryJob: Job {
     private func finish() async -> Bool {
         for _ in 0..<Self.storageAttempts {
             if await context.mailbox.updateSite({ site, _ in (site.isPersisted, []) }) == true {
-                let files = context.files
-                guard (try? await DiskThreads.run { (try? files.save(recordLoss: nil)) != nil }) == true else { break }
+                let saved: Void? = try? await BlockingThread.run(name: "bramble-recovery", keepsCapabilities: true) {
+                    try context.files.save(recordLoss: nil)
+                }
+                guard saved != nil else { break }
                 return await context.mailbox.updateSite { ((), $0.endLoss(at: $1)) } != nil
             }
             guard await sleepUnlessCancelled(Self.pollInterval) else { break }

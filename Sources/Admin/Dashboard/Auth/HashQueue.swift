@@ -1,35 +1,31 @@
-internal import NIOPosix
+internal import LinuxPlatform
 internal import Synchronization
 
-/// Runs password hashing on NIO's thread pool, one job at a time, so that it takes at most one core.
+/// Runs password hashing one job at a time, so that it takes at most one core.
 final class HashQueue: Sendable {
     /// The maximum number of jobs, including the running one.
     static let maxLength = 16
 
-    /// The first job is running.
-    private let jobs = Mutex<[@Sendable () -> Void]>([])
+    /// The first job is running, and its continuation has been resumed.
+    private let jobs = Mutex<[CheckedContinuation<Bool, Never>]>([])
 
-    /// Returns the result of blocking work; nil if the queue is full.
-    func run<Value: Sendable>(_ work: @escaping @Sendable () -> Value) async -> Value? {
-        await withCheckedContinuation { (continuation: CheckedContinuation<Value?, Never>) in
-            let waiting = jobs.withLock { jobs in
-                let waiting = jobs.count
-                if waiting < Self.maxLength { jobs.append { continuation.resume(returning: work()) } }
-                return waiting
+    /// Returns the result of blocking work; nil if the queue is full, or no thread can be started.
+    func run<Value: Sendable>(_ work: () -> Value) async -> Value? {
+        let isAdmitted = await withCheckedContinuation { (job: CheckedContinuation<Bool, Never>) in
+            let ahead = jobs.withLock { jobs in
+                let ahead = jobs.count
+                if ahead < Self.maxLength { jobs.append(job) }
+                return ahead
             }
-            if waiting >= Self.maxLength { continuation.resume(returning: nil) }
-            if waiting == 0 { NIOThreadPool.singleton.submit { _ in self.drain() } }
+            if ahead == 0 || ahead >= Self.maxLength { job.resume(returning: ahead == 0) }
         }
-    }
-
-    private func drain() {
-        var next = jobs.withLock { $0.first }
-        while let job = next {
-            job()
-            next = jobs.withLock { jobs in
-                jobs.removeFirst()
-                return jobs.first
-            }
+        guard isAdmitted else { return nil }
+        let value: Value? = try? await BlockingThread.run(name: "bramble-hash", keepsCapabilities: true, work)
+        let next = jobs.withLock { jobs in
+            jobs.removeFirst()
+            return jobs.first
         }
+        next?.resume(returning: true)
+        return value
     }
 }

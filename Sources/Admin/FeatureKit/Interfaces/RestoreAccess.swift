@@ -11,9 +11,6 @@ package protocol RestoreAccess: Sendable {
     /// Whether the store may have objects of a release that is still arriving.
     var hasRunningDownloads: Bool { get }
 
-    /// Runs blocking work on the store. It runs to completion even if the task is cancelled.
-    func onDiskThread<Value: Sendable>(_ work: @escaping @Sendable () throws(StoreError) -> Value)
-        async throws(StoreError) -> Value
     /// Protects a release from garbage collection until it is listed.
     func pin(_ release: ReleaseID)
     /// Prepares a stored release for going live as the main site. Blocks.

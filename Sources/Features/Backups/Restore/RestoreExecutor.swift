@@ -2,6 +2,7 @@ internal import Backups
 internal import ClusterState
 internal import ControlAPI
 internal import FeatureKit
+internal import Glibc
 internal import Homes
 internal import JobCoordination
 internal import LinuxPlatform
@@ -186,7 +187,7 @@ struct RestoreExecutor {
         do {
             let made = try plan.saved.manifest(of: states)
             context.restoring.pin(made.id)
-            _ = try await context.restoring.onDiskThread { [context] () throws(StoreError) in
+            _ = try await BlockingThread.run(name: "bramble-restore", keepsCapabilities: true) {
                 try context.sites.store.save(made)
             }
             manifest = made
@@ -251,10 +252,16 @@ struct RestoreExecutor {
         let (restoring, store, objects) = (context.restoring, context.sites.store, plan.saved.objects)
         for id in releases.map(\.edition.release) {
             restoring.pin(id)
-            try await restoring.onDiskThread { () throws(StoreError) in
-                guard let manifest = try objects.completeManifest(of: id) else { throw .releaseMissing(id) }
-                try store.save(manifest)
-                if staging { try restoring.stage(manifest) } else { restoring.markRepaired(by: id) }
+            do {
+                try await BlockingThread.run(name: "bramble-restore", keepsCapabilities: true) {
+                    guard let manifest = try objects.completeManifest(of: id) else {
+                        throw StoreError.releaseMissing(id)
+                    }
+                    try store.save(manifest)
+                    if staging { try restoring.stage(manifest) } else { restoring.markRepaired(by: id) }
+                }
+            } catch {
+                throw error as? StoreError ?? .system(operation: "start a thread for", path: store.path, code: EAGAIN)
             }
         }
     }

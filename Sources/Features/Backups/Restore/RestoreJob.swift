@@ -136,7 +136,7 @@ final class RestoreJob: Job {
     {
         let node = try await currentNode()
         let settings = await context.settings.state
-        let stored = try? await context.restoring.onDiskThread { [context] () throws(StoreError) in
+        let stored = try? await BlockingThread.run(name: "bramble-restore", keepsCapabilities: true) {
             try context.sites.store.releases
         }
         return try RestorePlan(

@@ -92,7 +92,8 @@ final class RestoreStage: Sendable {
         state.withLock { $0.file.take() }?.cluster.objects.release()
         stagedID.publish(nil)
         guard !context.restoring.hasRunningDownloads else { return }
-        _ = try? await context.restoring.onDiskThread { [store = context.sites.store] () throws(StoreError) in
+        let store = context.sites.store
+        _ = try? await BlockingThread.run(name: "bramble-restore", keepsCapabilities: true) {
             try store.removeUnreferencedIfIdle(keeping: try store.releases)
         }
     }

@@ -23,13 +23,8 @@ struct MirrorUploader: Sendable {
     let isCurrent: @Sendable () -> Bool
 
     /// Runs blocking work on a thread of its own.
-    static func onThread<Value: Sendable>(_ work: @escaping @Sendable () throws -> Value)
-        async throws(MirrorFailure) -> Value
-    {
-        do {
-            let thread = try NamedThread<Result<Value, any Error>>(name: "bramble-mirror") { Result { try work() } }
-            return try await thread.value().get()
-        } catch {
+    static func onThread<Value: Sendable>(_ work: () throws -> Value) async throws(MirrorFailure) -> Value {
+        do { return try await BlockingThread.run(name: "bramble-mirror", keepsCapabilities: true, work) } catch {
             throw .local("\(error)")
         }
     }
@@ -56,7 +51,7 @@ struct MirrorUploader: Sendable {
                 try await upload.write(chunk.bytes)
                 guard isCurrent() else { throw MirrorFailure.superseded }
                 if chunk.rest.isAtEnd { return try await upload.finish() }
-                chunk = try await Self.onThread { [rest = chunk.rest] in try read(file, rest, chunkSize) }
+                chunk = try await Self.onThread { try read(file, chunk.rest, chunkSize) }
             }
         } catch {
             await upload.abort()

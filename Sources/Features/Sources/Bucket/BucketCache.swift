@@ -1,6 +1,5 @@
 internal import Deploying
 internal import Glibc
-internal import HomeLink
 internal import LinuxPlatform
 internal import Releases
 internal import Synchronization
@@ -37,7 +36,9 @@ final class BucketCache: Sendable {
     /// Reads a release's list of files.
     func manifest(_ release: ReleaseID?) async -> Manifest? {
         guard let release else { return nil }
-        return try? await DiskThreads.run { [store] () throws(StoreError) in try store.manifest(release) }
+        return try? await BlockingThread.run(name: "bramble-source", keepsCapabilities: true) {
+            try store.manifest(release)
+        }
     }
 
     /// Returns the object's content if the store has it undamaged.
@@ -87,14 +88,16 @@ final class StoredObject: Sendable {
 
     /// Opens an object; nil if the store lacks it.
     static func open(_ id: ObjectID, in store: ObjectStore) async -> StoredObject? {
-        try? await DiskThreads.run { () throws(StoreError) in StoredObject(try store.open(id)) }
+        try? await BlockingThread.run(name: "bramble-source", keepsCapabilities: true) {
+            StoredObject(try store.open(id))
+        }
     }
 
     /// Passes the content to `consume`, in chunks.
     func read(_ consume: ([UInt8]) async throws -> Void) async throws {
         var offset: UInt64 = 0
         while offset < size {
-            let chunk = try await DiskThreads.run { [self, offset] in
+            let chunk = try await BlockingThread.run(name: "bramble-source", keepsCapabilities: true) {
                 var buffer = [UInt8](repeating: 0, count: Int(min(size - offset, UInt64(Self.chunkSize))))
                 let count = pread(file.descriptor, &buffer, buffer.count, off_t(offset))
                 return Array(buffer.prefix(max(0, count)))

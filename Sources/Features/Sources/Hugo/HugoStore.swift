@@ -2,7 +2,6 @@ internal import ControlAPI
 internal import Deploying
 internal import FeatureKit
 internal import Glibc
-internal import HomeLink
 internal import LinuxPlatform
 internal import NodeCore
 internal import Outside
@@ -44,7 +43,7 @@ struct HugoStore {
     /// Returns a part of the archive for a push, whose user can't read the store. It is empty at the end.
     func chunk(of version: HugoVersion, at offset: Int) async throws(SourceFailure) -> [UInt8] {
         let path = try await archive(of: version)
-        let chunk = try? await DiskThreads.run { () throws(StoreError) -> [UInt8]? in
+        let chunk = try? await BlockingThread.run(name: "bramble-source", keepsCapabilities: true) { () -> [UInt8]? in
             let file = open(path, O_RDONLY | O_CLOEXEC)
             defer { close(file) }
             var bytes = [UInt8](repeating: 0, count: Self.chunkSize)
@@ -60,7 +59,7 @@ struct HugoStore {
             let release = context.node.view.node?.site.releases(of: host).first?.edition.release
         else { return nil }
         let store = context.sites.store
-        return try? await DiskThreads.run { () throws(StoreError) -> String? in
+        return try? await BlockingThread.run(name: "bramble-source", keepsCapabilities: true) { () -> String? in
             guard let file = try store.manifest(release).files[Processor.current.archiveName],
                 try store.contains(file.object)
             else { return nil }
