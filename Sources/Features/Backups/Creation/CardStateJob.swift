@@ -21,15 +21,46 @@ struct CardStateJob: Job, AppStateRecorder, CardAdvisor {
         let isDraining: Bool
     }
 
-    let context: any FeatureContext
-    let recorder: CardStateRecorder
+    /// Why there may be state to watch. Without a reason, nothing is polled.
+    private struct Reasons: Equatable {
+        var hasApps: Bool
+        var hasRecords = false
+    }
+
+    private let context: any FeatureContext
+    private let recorder: CardStateRecorder
+    private let reasons: LatestValue<Reasons>
 
     private static let pollInterval = Duration.seconds(2)
     /// The longest time between two calls of the root helper: while a program has no state yet, and once all have.
     private static let maxBackoff = (empty: Duration.seconds(60), used: Duration.seconds(3600))
 
+    init(context: any FeatureContext, recorder: CardStateRecorder) {
+        (self.context, self.recorder) = (context, recorder)
+        reasons = LatestValue(Reasons(hasApps: context.node.view.configuration.apps.contains(where: \.savesState)))
+    }
+
+    var subscriptions: [SettingsSubscription] {
+        [
+            SettingsSubscription(to: \.apps) { apps in
+                reasons.update { $0.hasApps = apps.contains(where: \.savesState) }
+            }
+        ]
+    }
+
     func run() async {
         guard StorageHelper().path != nil else { return }
+        await withDiscardingTaskGroup { group in
+            group.addTask {
+                await context.changes.observeRecords { records in
+                    reasons.update { $0.hasRecords = !records.cardStates.isEmpty }
+                }
+            }
+            await reasons.run(forEach: { $0.hasApps || $0.hasRecords ? true : nil }) { _ in await poll() }
+        }
+    }
+
+    private func poll() async {
         var last: Trigger?
         var (changedAt, dueAt) = (ContinuousClock.now, ContinuousClock.now)
         while await sleepUnlessCancelled(Self.pollInterval) {

@@ -15,7 +15,14 @@ internal import Wire
 /// offline if the resolver and all those servers are silent, so one dead server isn't enough. A peer that does get
 /// answers takes over the worker's role.
 final class OfflineJob: Job {
+    /// Why the home needs the Internet. Without a reason, nothing is checked.
+    private struct Reasons: Equatable {
+        var hasServers: Bool
+        var hasOtherHomes = false
+    }
+
     private let context: any FeatureContext
+    private let reasons: LatestValue<Reasons>
     private let isOffline = Atomic(false)
     private let dns = DNSClient(timeout: .seconds(2))
     /// The last known address of each server, so that it can be asked while the resolver is down.
@@ -26,7 +33,22 @@ final class OfflineJob: Job {
     /// How long a peer must be online while the worker isn't. The worker needs less to notice that the line is back.
     private static let takeoverDelay = Duration.seconds(15)
 
-    init(_ context: any FeatureContext) { self.context = context }
+    init(_ context: any FeatureContext) {
+        self.context = context
+        reasons = LatestValue(Reasons(hasServers: Self.hasServers(context.node.view.configuration)))
+    }
+
+    private static func hasServers(_ configuration: Configuration) -> Bool {
+        !OutsideServer.all(configuration, homes: []).isEmpty || !configuration.tunnels.isEmpty
+    }
+
+    var subscriptions: [SettingsSubscription] {
+        [
+            SettingsSubscription(to: \.self) { [reasons] configuration in
+                reasons.update { $0.hasServers = Self.hasServers(configuration) }
+            }
+        ]
+    }
 
     func conditions(_ view: NodeView, at now: Instant) -> [Condition] {
         guard isOffline.load(ordering: .relaxed), let node = view.node else { return [] }
@@ -44,16 +66,26 @@ final class OfflineJob: Job {
     }
 
     func run() async {
+        await withDiscardingTaskGroup { group in
+            group.addTask {
+                for await stored in self.context.homes.stored.values() {
+                    self.reasons.update { $0.hasOtherHomes = stored.linked?.others.isEmpty == false }
+                }
+            }
+            await reasons.run(forEach: { $0.hasServers || $0.hasOtherHomes ? true : nil }) { _ in await self.watch() }
+        }
+    }
+
+    private func watch() async {
+        defer { isOffline.store(false, ordering: .relaxed) }
         var (hasHadRouter, round) = (false, 0)
         var last: (servers: [OutsideServer], symptoms: [Condition.Code], at: Instant)?
         var onlineSince: Instant?
         while await sleepUnlessCancelled(.seconds(2)) {
             let (view, now) = (context.node.view, MonotonicClock.now())
-            let homes = context.homes.linked?.others ?? []
-            let servers = OutsideServer.all(view.configuration, homes: homes)
-            let hasWork = !servers.isEmpty || !homes.isEmpty || !view.configuration.tunnels.isEmpty
+            let servers = OutsideServer.all(view.configuration, homes: context.homes.linked?.others ?? [])
             // The route ends with the DHCP lease.
-            hasHadRouter = hasWork && (hasHadRouter || !DefaultGateway.all().isEmpty)
+            hasHadRouter = hasHadRouter || !DefaultGateway.all().isEmpty
             guard hasHadRouter, let node = view.node else {
                 isOffline.store(false, ordering: .relaxed)
                 continue
