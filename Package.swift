@@ -65,17 +65,17 @@ let features: [Target] = [
         "Internet", dependencies: ["Homes", "VRRP"],
         pages: ["index.js", "advice-rules.js", "check.js", "router.js", "settings.js"]),
     feature(
-        "SiteCertificates", folder: "Certificates", dependencies: ["Certificates", "Homes", x509],
+        "SiteCertificates", folder: "Certificates", dependencies: ["Internet", "Certificates", "Homes", x509],
         pages: ["index.js", "advice-rules.js", "guide.js", "settings.js"]),
-    feature("DNS", dependencies: ["Homes"], pages: ["index.js", "advice-rules.js", "settings.js"]),
+    feature("DNS", dependencies: ["Internet", "Homes"], pages: ["index.js", "advice-rules.js", "settings.js"]),
     feature(
-        "Tunnels", dependencies: ["ReverseProxy", "Balancing", system],
+        "Tunnels", dependencies: ["Internet", "ReverseProxy", "Balancing", system],
         pages: ["index.js", "advice-rules.js", "guide.js", "settings.js"]),
     feature("Alerts", dependencies: ["Homes"], pages: ["index.js", "advice-rules.js", "settings.js"]),
     feature("Visitors", dependencies: ["Internet", "Tunnels", "Balancing", nioCore, nioPosix, nioHTTP1, nioSSL]),
     feature("Drill", dependencies: ["Visitors"], pages: ["index.js", "advice-rules.js", "drill.js"]),
     feature(
-        "HomeLinking", folder: "Homes", dependencies: ["HomeLink", "Exchange", "ReverseProxy"],
+        "HomeLinking", folder: "Homes", dependencies: ["Internet", "HomeLink", "Exchange", "ReverseProxy"],
         exclude: ["Link", "Logic"], pages: ["index.js", "advice-rules.js", "guide.js", "settings.js"]),
     feature(
         "BackupRestore", folder: "Backups", dependencies: ["Backups", "Exchange", "Archives", system],

@@ -14,6 +14,7 @@ package protocol FeatureContext: Sendable {
     var links: any HomeMessaging { get }
     var linkHost: any LinkHosting { get }
     var certificates: any CertificateAccess { get }
+    /// Only for features that list `InternetFeature` in their `dependencies`.
     var publicAddress: any PublicAddressAccess { get }
     var events: any EventSink { get }
     var telemetry: any TelemetryAccess { get }

@@ -1,6 +1,7 @@
 package import ArgumentParser
 package import ControlAPI
 package import FeatureKit
+internal import Internet
 
 /// Dynamic DNS, and DNS failover between homes.
 ///
@@ -8,6 +9,7 @@ package import FeatureKit
 /// the provider too, so `[dns]` is in `Settings`, and the providers' clients are in `Outside`.
 package enum DNSFeature: Feature {
     package static let name = "dns"
+    package static var dependencies: [any Feature.Type] { [InternetFeature.self] }
     package static var statusFields: [any AnyStatusField] { [StatusField.dns] }
     package static var commands: [any ParsableCommand.Type] { [DNSCommand.self] }
 

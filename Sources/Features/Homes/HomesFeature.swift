@@ -2,6 +2,7 @@ package import Alerting
 package import ArgumentParser
 package import ControlAPI
 package import FeatureKit
+internal import Internet
 package import OperatorTools
 
 /// Links this cluster with clusters in other places, which then have the same sites and shared settings.
@@ -9,6 +10,7 @@ package import OperatorTools
 /// `Homes` has the logic, and `HomeLink` the transport. The rest of the program uses `HomeAccess` and `HomeMessaging`.
 package enum HomesFeature: Feature {
     package static let name = "homes"
+    package static var dependencies: [any Feature.Type] { [InternetFeature.self] }
     package static var conditions: [Condition.Code] { [.homeSync, .homeAddress, .homeDuplicate] }
     package static var statusFields: [any AnyStatusField] { [StatusField.homes] }
     package static var commands: [any ParsableCommand.Type] { [HomeCommand.self] }

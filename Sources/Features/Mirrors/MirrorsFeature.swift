@@ -1,5 +1,6 @@
 package import Alerting
 package import ArgumentParser
+internal import BackupRestore
 package import ControlAPI
 internal import DeploySources
 package import FeatureKit
@@ -14,7 +15,7 @@ package import Settings
 /// `WebServer` decides which files are public.
 package enum MirrorsFeature: Feature {
     package static let name = "mirrors"
-    package static var dependencies: [any Feature.Type] { [SourcesFeature.self] }
+    package static var dependencies: [any Feature.Type] { [BackupsFeature.self, SourcesFeature.self] }
     package static var settings: [SettingDefinition] { [MirrorSettings.definition] }
     package static var conditions: [Condition.Code] { [.mirror, .mirrorExposed] }
     package static var statusFields: [any AnyStatusField] { [StatusField.mirrors] }

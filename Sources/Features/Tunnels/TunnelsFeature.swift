@@ -2,6 +2,7 @@ package import Alerting
 package import ArgumentParser
 package import ControlAPI
 package import FeatureKit
+internal import Internet
 package import OperatorTools
 
 /// Brings visitors from the Internet to all nodes, through a connector such as cloudflared.
@@ -14,6 +15,7 @@ package import OperatorTools
 /// `[[tunnel]]` is in `Settings`, because the web server listens on its ports.
 package enum TunnelsFeature: Feature {
     package static let name = "tunnels"
+    package static var dependencies: [any Feature.Type] { [InternetFeature.self] }
     package static var conditions: [Condition.Code] { [.tunnelDegraded] }
     package static var statusFields: [any AnyStatusField] { [StatusField.tunnels] }
     package static var commands: [any ParsableCommand.Type] { [TunnelCommand.self] }

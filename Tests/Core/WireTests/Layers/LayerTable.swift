@@ -44,12 +44,12 @@ struct Layer: Sendable {
         .feature("DNS"),
         .feature("Tunnels", others: ["SystemPackage"]),
         .feature("SiteCertificates", folder: "Certificates", others: ["FoundationEssentials", "SwiftASN1", "X509"]),
+        .feature("HomeLinking", folder: "Homes"),
         .feature("Internet"),
         .feature("Apps"),
         .feature("DeploySources", folder: "Sources", others: ["FoundationEssentials", "SystemPackage"]),
         .feature("Maintenance", others: ["FoundationEssentials", "SystemPackage"]),
         .feature("Telemetry"),
-        .feature("HomeLinking", folder: "Homes"),
         .feature("BackupRestore", folder: "Backups", others: ["SystemPackage"]),
         Layer(
             name: "FeatureKit", folder: "Admin/FeatureKit", butNot: unmovedFeatures.subtracting(["Homes"]),
