@@ -19,7 +19,14 @@ def declared_codes() -> dict[str, str]:
 
 CODES = declared_codes()
 WITH_ROW = {row.code for row in FAULTS.values()} | {row.advice for row in WORKING.values() if row.advice}
-UNIT_TESTS = ("Daemon/BrambleDaemonTests/Conditions", "Features/BackupRestoreTests", "Features/DNSSimulationTests")
+UNIT_TESTS = (
+    "Daemon/BrambleDaemonTests/Conditions",
+    "Features/BackupRestoreTests",
+    "Features/DNSSimulationTests",
+    "Features/HomeLinkingTests",
+    "Features/MDNSTests",
+    "Features/SiteCertificatesTests",
+)
 
 
 def expected_cases(source: str) -> set[str]:
