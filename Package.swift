@@ -495,7 +495,8 @@ let tests: [Target] = [
         swiftSettings: standard),
     // What several of them use: files, the built program, sample reports.
     .target(
-        name: "TestSupport", dependencies: ["MDNS", "Alerting", "ControlAPI", "LinuxPlatform", "Releases", "Wire"],
+        name: "TestSupport",
+        dependencies: ["MDNS", "Dashboard", "Alerting", "ControlAPI", "LinuxPlatform", "Releases", "Wire"],
         path: "Tests/Support",
         swiftSettings: standard),
     .testTarget(

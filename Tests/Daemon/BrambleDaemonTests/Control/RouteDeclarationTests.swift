@@ -2,6 +2,7 @@ import ControlAPI
 import Testing
 
 @testable import Dashboard
+@testable import TestSupport
 
 @Suite("The declarations of the whole API")
 struct RouteDeclarationTests {
@@ -32,5 +33,16 @@ struct RouteDeclarationTests {
         let text = try JSONCoding.string(document.value)
         #expect(document.schemas.incompleteTypes == [])
         for route in routes { #expect(text.contains("\"\(route.path)\":"), "\(route.path)") }
+    }
+
+    @Test("each route's types encode what their schemas say")
+    func samples() throws {
+        let builder = SchemaBuilder()
+        for case .json(let type)? in routes.flatMap({ [$0.request, $0.response] }) {
+            let probe = builder.probe(type)
+            let sample = try #require(probe.sample as? any Encodable, "\(type)")
+            let value = try JSONCoding.decode(JSONValue.self, from: JSONCoding.encode(sample))
+            #expect(builder.mismatches(value, probe.schema) == [], "\(type)")
+        }
     }
 }
