@@ -483,7 +483,8 @@ let tests: [Target] = [
     .testTarget(
         name: "BrambleDaemonTests",
         dependencies: [
-            "Alerts", "Apps", "CTestStartup", "TestSupport", "bramble", "BrambleDaemon", "OperatorTools", "ControlAPI",
+            "Alerts", "Apps", "MDNS", "CTestStartup", "TestSupport", "bramble", "BrambleDaemon", "OperatorTools",
+            "ControlAPI",
             "Settings",
             "WebServer",
             "HTTPCore",

@@ -25,7 +25,7 @@ final class MDNSService: Job, NodeObserver, LocalNamePublisher {
     private let logger: Logger
     private let inputs = Mutex(Inputs())
     /// The name and its status; nil if none is published.
-    private let current = Mutex<(name: String, status: MDNSStatus)?>(nil)
+    let current = Mutex<(name: String, status: MDNSStatus)?>(nil)
     private let thread = JobThread(name: "bramble-names")
 
     init(_ configuration: Configuration, logger: Logger) {

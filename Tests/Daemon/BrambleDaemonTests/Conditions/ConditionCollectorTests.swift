@@ -1,10 +1,14 @@
 import Alerting
+import Balancing
 import ClusterState
 import Deploying
 import FeatureKit
 import Homes
 import JobCoordination
+import LinuxPlatform
+import Logging
 import Membership
+import Synchronization
 import Publishing
 import Testing
 import Wire
@@ -13,6 +17,7 @@ import Wire
 @testable import Apps
 @testable import BrambleDaemon
 @testable import ControlAPI
+@testable import MDNS
 @testable import NodeCore
 @testable import Releases
 @testable import Settings
@@ -46,6 +51,18 @@ struct ConditionCollectorTests {
         return StatusBuilder.report(snapshot, at: now).problemList.map(\.code)
     }
 
+    /// The codes that are reported with the job that `change` returns.
+    private func jobCodes(_ change: (any FeatureContext, inout DaemonState.Snapshot) throws -> any Job) throws
+        -> [Condition.Code]
+    {
+        let folder = try TemporaryFolder()
+        defer { withExtendedLifetime(folder) {} }
+        var snapshot = snapshot()
+        let job = try change(DaemonInterfaces(parts: OperationFixture.makeContext(in: folder.path)), &snapshot)
+        snapshot.jobs = [job]
+        return StatusBuilder.report(snapshot, at: now).problemList.map(\.code)
+    }
+
     private func peer(_ state: Member.State = .alive, isServing: Bool = true) -> Member {
         var info = MemberInfo(name: "elm")
         (info.isServing, info.sharesSettings, info.canBeWorker) = (isServing, true, true)
@@ -73,7 +90,6 @@ struct ConditionCollectorTests {
         #expect(codes { $0.faults = ["No."] } == [.nodeFault])
         #expect(codes { $0.node?.health.cannotWrite = true } == [.cardReadOnly])
         #expect(codes { $0.limitations = ["No."] } == [.nodeLimited])
-        #expect(snapshot().node.map { AppConditions.stopped("shop", on: $0).code } == .appStopped)
         #expect(codes { $0.node?.siteAccess = .settingsDamaged } == [.settingsDamaged])
         let weak = records(HardwareProblems([.undervoltage]), .hardware(of: Self.oak))
         #expect(codes { $0.node?.records = weak } == [.undervoltage])
@@ -138,11 +154,35 @@ struct ConditionCollectorTests {
             codes { $0.settingsWarnings.update(resolved, file: file, store: SettingsStore()) } == [.settingsConflict])
     }
 
-    @Test func aTargetThatTakesNoAlerts() {
-        var state = snapshot()
-        state.configuration.alerts.targets = [AlertTarget(name: "phone", url: "https://example.org/")]
-        state.node?.records = records(DeliveryFailure("No."), RecordKey("phone"))
-        #expect(AlertTargets(state.view).conditions.map(\.code) == [.alertDelivery])
+    @Test func aTargetThatTakesNoAlerts() throws {
+        let found = try jobCodes { context, state in
+            state.configuration.alerts.targets = [AlertTarget(name: "phone", url: "https://example.org/")]
+            state.node?.records = records(DeliveryFailure("No."), RecordKey("phone"))
+            return AlertJob(context)
+        }
+        #expect(found == [.alertDelivery])
+    }
+
+    @Test func anAppThatNoLongerAnswers() throws {
+        let found = try jobCodes { context, _ in
+            let job = try #require(AppsFeature.makeJobs(context).first(AppJob.self))
+            job.monitor.state.withLock {
+                $0.everHealthy = ["shop"]
+                $0.reports["shop"] = UpstreamReport(app: "shop", problem: .connectionRefused)
+            }
+            job.monitor.reportStatus()
+            return job
+        }
+        #expect(found == [.appStopped])
+    }
+
+    @Test func aNameThatAnotherDeviceHas() throws {
+        let found = try jobCodes { context, state in
+            let job = MDNSService(state.configuration, logger: context.logger)
+            job.current.withLock { $0 = ("bramble", .conflict(with: [Self.ip])) }
+            return job
+        }
+        #expect(found == [.nameTaken])
     }
 
     @Test func apps() {
