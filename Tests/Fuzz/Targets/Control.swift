@@ -1,8 +1,11 @@
+@testable import Alerts
 @testable import BackupRestore
 @testable import BrambleDaemon
 @testable import ControlAPI
+@testable import DNS
 @testable import Drill
 @testable import HomeLinking
+@testable import Internet
 @testable import Settings
 @testable import SystemUpdates
 @testable import LinuxPlatform
@@ -44,7 +47,8 @@ extension FuzzTarget {
         OperationRouter.routes.map(\.type) + [
             TelemetryRequest.self, LogRequest.self, PowerRequest.self, GetSupportFile.self, GetVisits.self,
             DrillRequest.self, RestoreRequest.self, NightlyRequest.self, GetUpdateStatus.self, StartUpdate.self,
-            ContinueUpdate.self, CancelUpdate.self, RollBackUpdate.self, HomeRequest.self,
+            ContinueUpdate.self, CancelUpdate.self, RollBackUpdate.self, HomeRequest.self, TestAlert.self,
+            DrainApp.self, ResumeApp.self, CheckOutside.self, SetUpRoute53Failover.self, RemoveRoute53Failover.self,
         ])
 
     /// Checks that a line round-trips as a request and as JSON, or is rejected with a printable error.
