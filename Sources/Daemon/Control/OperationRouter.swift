@@ -29,6 +29,11 @@ struct OperationRouter {
     static let routes: [OperationRoute] =
         NodeCommands.routes + [
             .init(SettingsRequest.self) { $2.settingsCommands.enqueue($0, from: $1, respond: $3) },
+            .init(WatchRequest.self) { watch, caller, setup, respond in
+                let state = setup.daemonState
+                let watcher = ReplyWatcher(control: state.control, updateCount: state.updateCount)
+                Task { respond(await watcher.reply(to: watch, from: caller)) }
+            },
             .init(ReloadSettings.self) { _, _, setup, respond in
                 setup.reloader.requestReload()
                 respond(.success("reloading the settings; the log shows the result"))

@@ -29,6 +29,7 @@ extension DrillRequest: ControlOperation {
     static let signature = Signature.nested("drill", maxLength: Signature.maxLength)
     static var defaultInput: Self? { .show }
 
+    var isWatchable: Bool { self == .show }
     var permissions: [Permission] {
         switch self {
         case .start, .show, .stop: [.group]

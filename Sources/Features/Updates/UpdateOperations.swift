@@ -26,6 +26,7 @@ struct GetUpdateStatus: UpdateOperation {
     ]
 
     var permissions: [Permission] { [.group] }
+    var isWatchable: Bool { true }
     var persistence: Persistence { .none }
 }
 

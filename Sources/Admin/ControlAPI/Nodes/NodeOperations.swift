@@ -34,6 +34,7 @@ package struct GetIdentifyResult: ControlOperation {
     package init(number: UInt32) { self.number = number }
 
     package var permissions: [Permission] { [.group] }
+    package var isWatchable: Bool { true }
 }
 
 /// Takes a node out of service without failing requests.

@@ -23,6 +23,8 @@ public protocol ControlOperation<Output>: Codable, Hashable, Sendable {
     var placement: Placement { get }
     /// What must be on the disks before a success is reported. By default, nothing.
     var persistence: Persistence { get }
+    /// Whether it only reads, and `watch` may repeat it ten times a second. By default, it may not.
+    var isWatchable: Bool { get }
 
     /// Whether it changes what the linked homes share, which a home that only follows can't. By default, it doesn't.
     func changesLinkedHomes(_ records: SharedRecords) -> Bool
@@ -38,6 +40,7 @@ extension ControlOperation {
     public var permissions: [Permission] { [] }
     public var placement: Placement { .receiver }
     public var persistence: Persistence { .none }
+    public var isWatchable: Bool { false }
     public func changesLinkedHomes(_ records: SharedRecords) -> Bool { false }
     public mutating func validate() throws(Refusal) {}
 }

@@ -81,6 +81,7 @@ extension SettingsRequest: ControlOperation {
 
     /// A change is also checked against the rights that each of its settings needs.
     public var permissions: [Permission] { if case .show = self { [.group, .peers] } else { [.group] } }
+    public var isWatchable: Bool { self == .history }
 
     public init(from decoder: any Decoder) throws {
         self = try TypedInput.trimming(SettingsRequestPayload(from: decoder)).request()

@@ -10,6 +10,7 @@ package struct GetStatus: ControlOperation {
     package init() {}
 
     package var permissions: [Permission] { [.group, .peers] }
+    package var isWatchable: Bool { true }
 }
 
 /// Returns the visit statistics of all nodes for the last day.

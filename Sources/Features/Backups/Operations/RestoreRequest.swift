@@ -6,7 +6,7 @@ struct RestoreRequest: Codable, Hashable, Sendable {
     enum Action: String, Codable, Hashable, Sendable, CaseIterable {
         /// Returns what restoring the staged file with `options` would do.
         case preview
-        /// Starts restoring the staged file. Poll `progress` for the result.
+        /// Starts restoring the staged file. Watch `progress` for the result.
         case apply
         /// Returns how far the restore of the staged file is.
         case progress
@@ -82,5 +82,6 @@ extension RestoreRequest: ControlOperation {
     static let signature = Signature.nested("restore")
 
     var permissions: [Permission] { [.restores] }
+    var isWatchable: Bool { action == .progress }
     var persistence: Persistence { action == .assign ? .records : .none }
 }

@@ -14,6 +14,7 @@ struct GetCertificate: ControlOperation {
     ]
 
     var permissions: [Permission] { [.group] }
+    var isWatchable: Bool { true }
 }
 
 /// Requests a new certificate from the ACME server now.
