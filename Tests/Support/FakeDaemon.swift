@@ -8,6 +8,12 @@ enum FakeDaemon {
         return try NamedThread(name: "daemon") { server.serveOne(lines) }
     }
 
+    /// Answers one request with each of these lines. The thread's value is the requests.
+    static func serveInTurn(_ lines: [String], at path: String) throws -> NamedThread<[String]> {
+        let server = SingleThreadServer(listener: try UnixListener(path: path))
+        return try NamedThread(name: "daemon") { lines.compactMap { server.serveOne([$0]) } }
+    }
+
     /// Answers every request at `path` with this line while `body` runs, for commands that poll.
     static func serveRepeatedly<Value>(_ line: String, at path: String, during body: () throws -> Value) async throws
         -> Value

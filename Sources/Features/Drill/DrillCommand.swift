@@ -34,16 +34,21 @@ struct DrillCommand: ParsableCommand {
 
     @OptionGroup var options: DaemonOptions
 
+    private static let timeout = Duration.seconds(20)
+
     func validate() throws {
         if last, plug != nil { throw ValidationError("--last starts no drill, so leave out --plug and --no-plug.") }
     }
 
     func run() throws {
         if !last { SignalPipe.install(for: [SIGINT, SIGTERM]) }
-        var report = try send(last ? .show : .start(plug: plug ?? (ConfirmationPrompt.isInteractive && !json)))
+        let first = last ? DrillRequest.show : .start(plug: plug ?? (ConfirmationPrompt.isInteractive && !json))
+        var report = try drill(in: options.send(first, timeout: Self.timeout))
         if report.isRunning, !last, !json {
             Output.writeDiagnostic("If you lose this connection, run `bramble drill --last` on any Pi.")
         }
+        let client = ControlClient(path: options.controlPath, timeout: Self.timeout)
+        let watch = ProgressWatch(DrillRequest.show, on: client, maxWait: .milliseconds(250))
         var (lineCount, summary) = (0, "")
         while true {
             let text = DrillText(report)
@@ -53,7 +58,9 @@ struct DrillCommand: ParsableCommand {
             }
             (lineCount, summary) = (max(lineCount, text.lines.count), text.summary)
             guard report.isRunning else { break }
-            report = try send(SignalPipe.wait(milliseconds: 250) == nil ? .show : .stop)
+            let isInterrupted = SignalPipe.wait(milliseconds: 0) != nil
+            report = try drill(
+                in: isInterrupted ? options.send(DrillRequest.stop, timeout: Self.timeout) : watch.require())
         }
         let code: Int32 = report.hasFailed ? 1 : report.phase == .interrupted ? 3 : 0
         if json {
@@ -64,8 +71,8 @@ struct DrillCommand: ParsableCommand {
         if code != 0 { throw ExitCode(code) }
     }
 
-    private func send(_ request: DrillRequest) throws -> DrillReport {
-        guard let report = try options.send(request, timeout: .seconds(20)).drill else {
+    private func drill(in output: DrillRequest.Output) throws -> DrillReport {
+        guard let report = output.drill else {
             throw Output.report(ValidationError("no running Pi remembers a drill. `bramble drill` starts one"))
         }
         return report

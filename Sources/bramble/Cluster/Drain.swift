@@ -1,6 +1,5 @@
 import ArgumentParser
 import ControlAPI
-import Glibc
 import OperatorTools
 import Settings
 
@@ -128,13 +127,12 @@ struct WaitOptions: ParsableArguments {
     }
 }
 
-/// Sends a control request, and polls the daemon's status until the change has taken effect.
+/// Sends a control request, and watches the daemon's status until the change has taken effect.
 struct ChangeMonitor {
     let waitOptions: WaitOptions
     private let client: ControlClient
 
-    private static let pollIntervalMicroseconds: UInt32 = 200_000
-    /// The number of consecutive polls that must show completion, because connections are counted only every 50 ms.
+    /// The number of consecutive reports that must show completion, because connections are counted only every 50 ms.
     private static let requiredConfirmations = 2
 
     init(_ waitOptions: WaitOptions, _ options: DaemonOptions) {
@@ -160,7 +158,7 @@ struct ChangeMonitor {
             return
         }
         var lastMessage: String?
-        let result = try poll { report -> (Bool, DrainProgress?) in
+        let result = try wait { report -> (Bool, DrainProgress?) in
             guard let progress = DrainProgress(of: id, in: report) else { return (false, nil) }
             if !waitOptions.json, lastMessage != progress.text {
                 lastMessage = progress.text
@@ -191,7 +189,7 @@ struct ChangeMonitor {
         var appStatus: AppStatus?
         var lastInFlight = 0
         if let id = reply.node, !waitOptions.noWait {
-            let result = try poll { report -> (Bool, AppStatus.Upstream?) in
+            let result = try wait { report -> (Bool, AppStatus.Upstream?) in
                 appStatus = report.apps?.first { $0.name == name }
                 // A node without the app has nothing to wait for.
                 let upstream = appStatus?.upstreams.first { $0.node == id }
@@ -219,20 +217,19 @@ struct ChangeMonitor {
         }
     }
 
-    /// Polls the status until `evaluate` reports completion or the timeout expires.
+    /// Watches the status until `evaluate` reports completion or the timeout expires.
     ///
     /// `evaluate` returns whether the change is complete, and a value for the caller. The result has the last such
     /// value, and `isDone` is false after a timeout.
-    func poll<Value>(_ evaluate: (StatusReport) -> (Bool, Value?)) throws -> (isDone: Bool, value: Value?) {
-        // Use a monotonic clock: a Pi's wall clock can jump by years when it is first synchronized.
-        let deadline = ContinuousClock.now + .seconds(waitOptions.timeout)
+    func wait<Value>(_ evaluate: (StatusReport) -> (Bool, Value?)) throws -> (isDone: Bool, value: Value?) {
+        let watch = ProgressWatch(
+            GetStatus(), on: client, timeout: .seconds(waitOptions.timeout), maxWait: .milliseconds(200))
         var confirmations = 0
         while true {
-            let (isDone, value) = evaluate(try client.requireStatus())
+            let (isDone, value) = evaluate(try watch.requireStatus())
             confirmations = isDone ? confirmations + 1 : 0
             if confirmations == Self.requiredConfirmations { return (true, value) }
-            if ContinuousClock.now > deadline { return (false, value) }
-            usleep(Self.pollIntervalMicroseconds)
+            if watch.isOverdue { return (false, value) }
         }
     }
 

@@ -1,6 +1,5 @@
 import ArgumentParser
 import ControlAPI
-import Glibc
 import OperatorTools
 
 struct Identify: ParsableCommand {
@@ -41,7 +40,6 @@ struct Identify: ParsableCommand {
 
     @OptionGroup var options: DaemonOptions
 
-    private static let pollIntervalMicroseconds: UInt32 = 100_000
     /// Longer than the daemon keeps retrying its request to the other node.
     private static let timeout = Duration.seconds(10)
 
@@ -53,10 +51,10 @@ struct Identify: ParsableCommand {
         let client = options.client
         do throws(ControlClient.Failure) {
             var reply = try client.send(IdentifyNode(node: node, seconds: off ? 0 : seconds))
-            let deadline = ContinuousClock.now + Self.timeout
-            while let number = reply.pending, ContinuousClock.now < deadline {
-                usleep(Self.pollIntervalMicroseconds)
-                reply = try client.send(GetIdentifyResult(number: number))
+            if let number = reply.pending {
+                let watch = ProgressWatch(
+                    GetIdentifyResult(number: number), on: client, timeout: Self.timeout, maxWait: .milliseconds(100))
+                while reply.pending != nil, !watch.isOverdue { reply = try watch.next() }
             }
             guard reply.pending == nil else {
                 throw .rejected(

@@ -92,7 +92,7 @@ private struct KeyChangeMonitor {
             return nil
         }
         var lastMessage: String?
-        let result = try monitor.poll { report -> (Bool, KeyRotationProgress?) in
+        let result = try monitor.wait { report -> (Bool, KeyRotationProgress?) in
             guard let progress = KeyRotationProgress(of: key, isDrop: isDrop, in: report) else { return (false, nil) }
             let text = progress.text(isDrop: isDrop)
             if !waitOptions.json, !progress.hasFailed, lastMessage != text {

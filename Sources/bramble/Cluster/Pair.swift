@@ -1,6 +1,5 @@
 import ArgumentParser
 import ControlAPI
-import Glibc
 import OperatorTools
 
 struct Pair: ParsableCommand {
@@ -138,10 +137,8 @@ struct PairingOptions: ParsableArguments {
 
     /// Waits up to five seconds for the join to appear in the history, which tells what it has made public.
     private func awaitJoin(_ exposure: inout PrivatePageExposure) {
-        let client = options.client
-        for _ in 0..<25 {
-            usleep(200_000)
-            guard let history = try? client.send(SettingsRequest.history).history else { return }
+        let watch = ProgressWatch(SettingsRequest.history, on: options.client, timeout: .seconds(5))
+        while !watch.isOverdue, let history = try? watch.next().history {
             if exposure.update(from: history) { return }
         }
     }

@@ -52,12 +52,12 @@ struct Resign: ParsableCommand {
         }
         let start = ContinuousClock.now
         var retryAfter = Self.firstRetry
-        let result = try monitor.poll { report -> (Bool, [AddressHolder]?) in
+        let result = try monitor.wait { report -> (Bool, [AddressHolder]?) in
             let holders = Self.currentHolders(addresses, in: report)
             let ownID = report.node.id
             if start.duration(to: .now) > retryAfter {
                 retryAfter *= 2
-                // A rejection isn't final: the address may just have moved. The next poll shows that.
+                // A rejection isn't final: the address may just have moved. The next report shows that.
                 for entry in holders where entry.holder == ownID {
                     _ = try? options.client.send(ResignAddress(address: entry.address))
                 }

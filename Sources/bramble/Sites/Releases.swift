@@ -183,7 +183,7 @@ extension ChangeMonitor {
             if waitOptions.json { Output.writeLine(try JSONCoding.string(reply)) }
             return
         }
-        let result = try poll { ($0.core.isLive(release: number), $0.core.unconfirmedNodeNames(release: number)) }
+        let result = try wait { ($0.core.isLive(release: number), $0.core.unconfirmedNodeNames(release: number)) }
         guard result.isDone else { throw reportTimeout() }
         if waitOptions.json {
             Output.writeLine(try JSONCoding.string(reply))
@@ -198,7 +198,7 @@ extension ChangeMonitor {
     /// Waits until a host's current release has a higher number than in `previousStatus`.
     private func waitForRelease(after previousStatus: HostSiteStatus, reply: ControlReply) throws {
         let previousNumber: UInt64 = previousStatus.releases.first { $0.isCurrent }?.number ?? 0
-        let result = try poll { report -> (Bool, ReleaseStatus?) in
+        let result = try wait { report -> (Bool, ReleaseStatus?) in
             let site = report.site.hosts?.first { $0.name == previousStatus.name }
             let current = site?.releases.first { $0.isCurrent }
             return ((current?.number ?? 0) > previousNumber, current)

@@ -26,8 +26,8 @@ public struct ControlClient: Sendable {
         }
     }
 
-    private let path: String
-    private let timeout: Duration
+    let path: String
+    let timeout: Duration
 
     /// Creates a client for the socket at `path`. A request fails if there is no response within `timeout`.
     public init(path: String, timeout: Duration = .seconds(3)) {
@@ -40,7 +40,7 @@ public struct ControlClient: Sendable {
         try output(of: Request.self, in: responseLine(for: request))
     }
 
-    private func output<Request: ControlOperation>(of type: Request.Type, in line: String) throws(Failure)
+    func output<Request: ControlOperation>(of type: Request.Type, in line: String) throws(Failure)
         -> Request.Output
     {
         guard let reply = try? Request.decodeReply(line.utf8) else { throw .malformedResponse(path: path) }
@@ -75,7 +75,7 @@ public struct ControlClient: Sendable {
         + "systemd restarts it; if you run bramble without systemd, stop it and start it again."
 
     /// Connects, sends `request`, and returns the undecoded line of the reply.
-    private func responseLine(for request: some ControlOperation) throws(Failure) -> String {
+    func responseLine(for request: some ControlOperation) throws(Failure) -> String {
         do {
             let isStored = request.persistence != .none
             let client = try UnixClient(

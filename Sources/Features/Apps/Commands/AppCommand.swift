@@ -82,7 +82,7 @@ struct AppCommand: ParsableCommand {
         func run() async throws {
             let host = try AppCommand.pseudoHost(for: name)
             let client = RolloutMonitor.client(for: options)
-            let app = try RolloutMonitor.fetchApp(name, from: client)
+            let app = try RolloutMonitor.app(name, in: client.requireStatus())
             let (previousRelease, allApps) = (app.release, (try? client.status())?.apps ?? [])
             if let conflict = app.portConflict(among: allApps) {
                 Output.writeDiagnostic("bramble: \(conflict)")
@@ -144,7 +144,7 @@ struct AppCommand: ParsableCommand {
         @OptionGroup var options: DaemonOptions
 
         func run() throws {
-            let app = try RolloutMonitor.fetchApp(name, from: options.client)
+            let app = try RolloutMonitor.app(name, in: options.client.requireStatus())
             if json { return Output.writeLine(try JSONCoding.string(app)) }
             Output.write(AppDetailsTable(app: app, terminal: .detect(descriptor: STDOUT_FILENO)).text)
         }
@@ -168,7 +168,7 @@ struct AppCommand: ParsableCommand {
         @OptionGroup var options: DaemonOptions
 
         func run() throws {
-            let releases = try RolloutMonitor.fetchApp(name, from: options.client).releases ?? []
+            let releases = try RolloutMonitor.app(name, in: options.client.requireStatus()).releases ?? []
             if json { return Output.writeLine(try JSONCoding.string(releases)) }
             if releases.isEmpty { return Output.writeMessage("No program is published for \(name).") }
             Output.write(ReleaseTable(releases, terminal: .detect(descriptor: STDOUT_FILENO)).text)
@@ -201,21 +201,21 @@ struct AppCommand: ParsableCommand {
 
         func run() throws {
             let client = RolloutMonitor.client(for: options)
-            let previousRelease = try RolloutMonitor.fetchApp(name, from: client).release
+            let previousRelease = try RolloutMonitor.app(name, in: client.requireStatus()).release
             try options.execute(
                 ActivateRelease(release: release, site: AppCommand.pseudoHost(for: name)), json: json,
                 defaultMessage: "going back",
                 isQuiet: json && !noWait)
             if noWait { return }
             // Wait until the nodes have agreed on the release to run.
-            let deadline = ContinuousClock.now + .seconds(20)
-            while ContinuousClock.now < deadline {
-                if let release = try RolloutMonitor.fetchApp(name, from: client).release, release != previousRelease {
+            let watch = ProgressWatch(GetStatus(), on: client, timeout: .seconds(20))
+            while !watch.isOverdue {
+                let app = try RolloutMonitor.app(name, in: watch.requireStatus())
+                if let release = app.release, release != previousRelease {
                     let monitor = RolloutMonitor(
                         name: name, previousRelease: previousRelease, timeout: 600, json: json, client: client)
                     return try monitor.waitForRollout(release)
                 }
-                usleep(250_000)
             }
             Output.writeDiagnostic("bramble: the nodes haven't agreed on it yet. `bramble status` shows the progress.")
             throw ExitCode(3)

@@ -1,10 +1,9 @@
 internal import ArgumentParser
 internal import ControlAPI
-internal import Glibc
 internal import OperatorTools
 internal import Settings
 
-/// Polls the daemon while the nodes switch, one at a time, to another release of an app's program.
+/// Shows the progress while the nodes switch, one at a time, to another release of an app's program.
 struct RolloutMonitor {
     /// The app's name.
     let name: String
@@ -21,9 +20,9 @@ struct RolloutMonitor {
         ControlClient(path: options.controlPath, timeout: .seconds(30))
     }
 
-    /// Fetches an app's status from the local daemon. The command exits with 1 if there is no such app.
-    static func fetchApp(_ name: String, from client: ControlClient) throws -> AppStatus {
-        let apps = try client.requireStatus().apps ?? []
+    /// Returns an app's status. The command exits with 1 if there is no such app.
+    static func app(_ name: String, in report: StatusReport) throws -> AppStatus {
+        let apps = report.apps ?? []
         if let app = apps.first(where: { $0.name == name }) { return app }
         let others = apps.isEmpty ? "" : " They have \(HumanFormat.list(apps.map(\.name)))."
         Output.writeDiagnostic(
@@ -34,27 +33,23 @@ struct RolloutMonitor {
 
     /// Shows the rollout's progress until it succeeds, times out, or has failed and the previous release runs again.
     func waitForRollout(_ release: String) throws {
-        let progressLine = ProgressLine()
         let deadline = ContinuousClock.now + .seconds(timeout)
+        let watch = ProgressWatch(GetStatus(), on: client, timeout: .seconds(timeout))
         var lastProgress: RolloutProgress?
         // The name of the node that rejected a release may arrive shortly after the rollback itself. And until
         // the rollback, a rejection may be stale: left over from an earlier attempt with the same release.
-        var pollsLeftToConfirm = 16
-        while ContinuousClock.now < deadline {
-            let report: StatusReport
-            do throws(ControlClient.Failure) { report = try client.status() } catch {
-                progressLine.clear()
-                throw Output.report(error, code: 2)
-            }
+        var confirmationDeadline: ContinuousClock.Instant?
+        while !watch.isOverdue {
+            let report = try watch.requireStatus()
             let progress = RolloutProgress(of: name, release, after: previousRelease, in: report)
             lastProgress = progress
-            progressLine.show(progress.text)
+            watch.line.show(progress.text)
             let currentRelease = report.apps?.first { $0.name == name }?.release
-            let isUnconfirmed = progress.failedNodes.isEmpty || currentRelease == release
-            if progress.state == .failed, isUnconfirmed, pollsLeftToConfirm > 0 {
-                pollsLeftToConfirm -= 1
-            } else if progress.state != .inProgress, !progress.isRollingBack || deadline < .now + .seconds(1) {
-                progressLine.clear()
+            let isUnconfirmed = progress.state == .failed && (progress.failedNodes.isEmpty || currentRelease == release)
+            confirmationDeadline = isUnconfirmed ? confirmationDeadline ?? .now + .seconds(4) : nil
+            if let confirmationDeadline, .now < confirmationDeadline { continue }
+            if progress.state != .inProgress, !progress.isRollingBack || deadline < .now + .seconds(1) {
+                watch.line.clear()
                 if json { try Output.writeJSON(progress, failure: progress.state == .live ? nil : progress.text) }
                 guard progress.state == .live else {
                     if !json { Output.writeDiagnostic("bramble: \(progress.text)") }
@@ -65,9 +60,8 @@ struct RolloutMonitor {
                 if let text = progress.unreachableNodesText { Output.writeMessage(text) }
                 return
             }
-            usleep(250_000)
         }
-        progressLine.clear()
+        watch.line.clear()
         let failure = "not done after \(timeout) s. The nodes carry on; `bramble status` shows the progress."
         if json, let lastProgress { try Output.writeJSON(lastProgress, failure: failure) }
         Output.writeDiagnostic("bramble: \(failure)")

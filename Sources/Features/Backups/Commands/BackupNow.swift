@@ -1,6 +1,5 @@
 internal import ArgumentParser
 internal import ControlAPI
-internal import Glibc
 internal import OperatorTools
 internal import Settings
 
@@ -37,14 +36,14 @@ struct BackupNow: ParsableCommand {
     }
 
     private func wait(for attempt: UInt64) throws -> NightlyStatus {
-        var deadline = ContinuousClock.now + Self.startTimeout
-        while ContinuousClock.now < deadline {
-            guard let status = try options.daemon.send(GetStatus(), timeout: .seconds(30))[.backup] else {
+        let client = ControlClient(path: options.daemon.controlPath, timeout: .seconds(30))
+        let watch = ProgressWatch(GetStatus(), on: client, timeout: Self.startTimeout)
+        while !watch.isOverdue {
+            guard let status = try watch.require()[.backup] else {
                 throw Output.report(ValidationError("the nightly backup was turned off meanwhile."))
             }
             if status.attempts >= attempt { return status }
-            if status.state == .running { deadline = .now + Self.startTimeout }
-            usleep(250_000)
+            if status.state == .running { watch.deadline = .now + Self.startTimeout }
         }
         throw Output.report(ValidationError("no node has started the backup. `bramble status` shows why."), code: 3)
     }

@@ -81,8 +81,6 @@ struct RestoreFile: ParsableCommand {
 
     @OptionGroup var daemon: DaemonOptions
 
-    private static let pollMicroseconds: UInt32 = 200_000
-
     func validate() throws {
         if file == nil, from == nil { throw ValidationError("Write the name of a file, or --from stick.") }
         if file == "-", keyFile == "-" { throw ValidationError("Only one of the two files can be standard input.") }
@@ -198,13 +196,14 @@ struct RestoreFile: ParsableCommand {
     /// The daemon goes on if the command is interrupted.
     private func apply(_ id: String) throws -> RestoreResult {
         _ = try send(.apply, id: id)
-        let progress = ProgressLine()
+        let client = ControlClient(path: daemon.controlPath, timeout: RestoreCommand.timeout)
+        let watch = ProgressWatch(RestoreRequest(.progress, id: id), on: client, maxWait: .milliseconds(200))
         while true {
-            usleep(Self.pollMicroseconds)
-            progress.clear()
-            guard let report = try send(.progress, id: id) else { throw malformedResponse() }
+            let report = try watch.require().restore
+            watch.line.clear()
+            guard let report else { throw malformedResponse() }
             if let result = report.result { return result }
-            progress.show(TerminalText.escape(report.step ?? ""))
+            watch.line.show(TerminalText.escape(report.step ?? ""))
         }
     }
 

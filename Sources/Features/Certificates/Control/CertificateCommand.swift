@@ -1,7 +1,6 @@
 internal import ArgumentParser
 internal import ClusterState
 internal import ControlAPI
-internal import Glibc
 internal import LinuxPlatform
 internal import OperatorTools
 internal import Settings
@@ -120,11 +119,8 @@ struct CertificateCommand: ParsableCommand {
             var report = try options.send(RenewCertificate())
             if !json { Output.writeMessage("The nodes are asking for a new certificate.") }
             if noWait { return json ? try CertificateCommand.print(report, json: true) : () }
-            let deadline = ContinuousClock.now + .seconds(timeout)
-            while report.isRenewing, ContinuousClock.now < deadline {
-                usleep(500_000)
-                report = try options.send(GetCertificate())
-            }
+            let watch = ProgressWatch(GetCertificate(), on: options.client, timeout: .seconds(timeout))
+            while report.isRenewing, !watch.isOverdue { report = try watch.require() }
             guard report.isRenewing || report.lastError != nil else {
                 return try CertificateCommand.print(report, json: json)
             }

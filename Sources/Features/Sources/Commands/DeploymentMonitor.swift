@@ -16,13 +16,13 @@ struct DeploymentMonitor: ParsableArguments {
         guard (1...86400).contains(timeout) else { throw ValidationError("--timeout must be from 1 to 86400 seconds.") }
     }
 
-    /// Polls the status until a request, or else the first build of a new source, has a result. Prints the result, and
+    /// Waits until a request, or else the first build of a new source, has a result. Prints the result, and
     /// throws the exit code unless it is published.
     /// - Parameter json: Returns what `--json` prints.
     func wait<Result: Encodable>(
         for name: String, request: UInt64?, _ options: SettingsOptions, json: (SourceStatus) -> Result
     ) throws {
-        let (status, isFinished) = try poll(name, request: request, options)
+        let (status, isFinished) = try follow(name, request: request, options)
         let timeoutText = "not done after \(timeout) s. The nodes carry on; `bramble source list` shows the progress."
         let failure = isFinished ? status.problem.map(TerminalText.escape) : timeoutText
         if options.json {
@@ -47,19 +47,18 @@ struct DeploymentMonitor: ParsableArguments {
         if failure != nil { throw ExitCode(isFinished ? 1 : 3) }
     }
 
-    private func poll(_ name: String, request: UInt64?, _ options: SettingsOptions) throws -> (SourceStatus, Bool) {
-        let (progressLine, deadline) = (ProgressLine(), ContinuousClock.now + .seconds(timeout))
-        defer { progressLine.clear() }
+    private func follow(_ name: String, request: UInt64?, _ options: SettingsOptions) throws -> (SourceStatus, Bool) {
+        let watch = ProgressWatch(GetStatus(), on: options.daemon.client, timeout: .seconds(timeout))
+        defer { watch.line.clear() }
         while true {
-            guard let status = try options.daemon.client.requireStatus()[.sources]?.first(where: { $0.name == name })
+            guard let status = try watch.requireStatus()[.sources]?.first(where: { $0.name == name })
             else { throw Output.report(ValidationError("the source \(name) was removed meanwhile.")) }
             let isFinished =
                 request.map { status.finishedRequest ?? 0 >= $0 } ?? (status.published != nil || status.problem != nil)
-            if isFinished || ContinuousClock.now >= deadline { return (status, isFinished) }
+            if isFinished || watch.isOverdue { return (status, isFinished) }
             let commit = TerminalText.escape(String(status.commit?.id.prefix(7) ?? ""))
             let waiting = status.address.hasPrefix("s3://") ? "Waiting for the bucket" : "Looking for the latest commit"
-            progressLine.show(status.state == .building ? "Building \(commit)" : waiting)
-            usleep(250_000)
+            watch.line.show(status.state == .building ? "Building \(commit)" : waiting)
         }
     }
 }

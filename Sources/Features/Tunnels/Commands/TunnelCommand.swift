@@ -34,8 +34,8 @@ struct TunnelCommand: ParsableCommand {
     }
 
     /// Returns the status of a tunnel. If there is none with this name, prints that and throws exit code 1.
-    static func require(_ name: String, from client: ControlClient) throws -> TunnelStatus {
-        guard let tunnel = try client.requireStatus()[.tunnels]?.first(where: { $0.name == name }) else {
+    static func require(_ name: String, in report: StatusReport) throws -> TunnelStatus {
+        guard let tunnel = report[.tunnels]?.first(where: { $0.name == name }) else {
             throw Output.report(FileEditError("there is no tunnel called \(name). `bramble tunnel list` shows them."))
         }
         return tunnel
@@ -89,7 +89,7 @@ struct TunnelCommand: ParsableCommand {
         func validate() throws { _ = try TunnelCommand.pseudoHost(for: name) }
 
         func run() async throws {
-            let tunnel = try TunnelCommand.require(name, from: options.daemon.client)
+            let tunnel = try TunnelCommand.require(name, in: options.daemon.client.requireStatus())
             guard tunnel.isCloudflare || !program.files.isEmpty else {
                 throw Output.report(FileEditError("Bramble can only download cloudflared. Name a file with --program."))
             }

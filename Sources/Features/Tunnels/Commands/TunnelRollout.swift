@@ -1,7 +1,6 @@
 internal import Alerting
 internal import ArgumentParser
 internal import ControlAPI
-internal import Glibc
 internal import OperatorTools
 internal import Settings
 
@@ -29,11 +28,12 @@ struct TunnelRollout: ParsableArguments {
 
     /// Waits until the tunnel's connectors are ready and current, and prints the result.
     func wait(for name: String, _ options: SettingsOptions) throws {
-        let (client, progressLine) = (options.daemon.client, ProgressLine())
-        let deadline = ContinuousClock.now + .seconds(timeout)
+        let watch = ProgressWatch(
+            GetStatus(), on: options.daemon.client, timeout: .seconds(timeout), maxWait: .milliseconds(250))
         var (lastUnready, lastUntroubled) = (ContinuousClock.now, ContinuousClock.now)
         while true {
-            let (tunnel, now) = (try TunnelCommand.require(name, from: client), ContinuousClock.now)
+            let report = try watch.requireStatus()
+            let (tunnel, now) = (try TunnelCommand.require(name, in: report), ContinuousClock.now)
             let expected = tunnel.connectors.filter { $0.state != .stopped && $0.state != .absent }
             let ready = expected.count { $0.state == .connected && $0.update == nil }
             if ready < expected.count { lastUnready = now }
@@ -41,15 +41,15 @@ struct TunnelRollout: ParsableArguments {
             if !hasProblem { lastUntroubled = now }
             let summary = "The tunnel \(name) is ready on \(HumanFormat.count(ready, "node"))"
             if noWait || now - lastUnready >= Self.settlingTime {
-                progressLine.clear()
+                watch.line.clear()
                 let advice = ready == 0 ? ", because none is in service. It starts when one is." : "."
                 let text =
                     noWait ? "The nodes change to it. `bramble tunnel list` shows the progress." : summary + advice
                 return try options.print(tunnel) { _ in text + "\n" }
             }
-            if now - lastUntroubled >= Self.problemTime || now >= deadline {
-                progressLine.clear()
-                let warnings = try client.requireStatus().problemList.filter {
+            if now - lastUntroubled >= Self.problemTime || watch.isOverdue {
+                watch.line.clear()
+                let warnings = report.problemList.filter {
                     $0.code == .offline || $0.page == .tunnels && $0.subject == name
                 }.map(\.details)
                 let reason = (warnings.isEmpty ? ["\(summary) so far."] : warnings).joined(separator: " ")
@@ -57,8 +57,7 @@ struct TunnelRollout: ParsableArguments {
                 Output.writeDiagnostic("bramble: \(reason) The settings are in force, and the nodes keep trying.")
                 throw ExitCode(hasProblem ? 1 : 3)
             }
-            progressLine.show("ready on \(ready) of \(HumanFormat.count(expected.count, "node"))")
-            usleep(250_000)
+            watch.line.show("ready on \(ready) of \(HumanFormat.count(expected.count, "node"))")
         }
     }
 }

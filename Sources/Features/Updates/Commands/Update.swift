@@ -90,7 +90,7 @@ struct Update: ParsableCommand {
         @OptionGroup var options: SettingsOptions
 
         func run() throws {
-            let early = wait ? UpdateMonitor(options: options).pollStatus(timeout: .seconds(15)) : nil
+            let early = wait ? UpdateMonitor(options: options).awaitStatus(timeout: .seconds(15)) : nil
             let status = try early ?? send(GetUpdateStatus(), options)
             if wait { try UpdateMonitor(options: options).follow(from: status) } else { try show(status, options) }
         }

@@ -1,29 +1,33 @@
 internal import ArgumentParser
 internal import ControlAPI
-internal import Glibc
 internal import OperatorTools
 internal import Settings
 
 /// Follows an update until it ends, also through a restart of the local daemon, and asks its question.
 struct UpdateMonitor {
-    let options: SettingsOptions
+    private let options: SettingsOptions
+    private let watch: ProgressWatch<GetUpdateStatus>
 
-    private static let pollMicroseconds: UInt32 = 500_000
     /// How long the local daemon may be away: a restart, a trial that times out, and another restart.
     private static let maxSilence = Duration.seconds(30 * 60)
 
+    init(options: SettingsOptions) {
+        self.options = options
+        let client = ControlClient(path: options.daemon.controlPath, timeout: Update.timeout)
+        watch = ProgressWatch(GetUpdateStatus(), on: client)
+    }
+
     /// Prints the progress from `first` on, and throws the exit code unless the update succeeds.
     func follow(from first: UpdateStatus) throws {
-        let line = ProgressLine()
         var (progress, status) = (UpdateProgress(), first)
         while true {
-            log(progress.observe(status), clearing: line)
-            line.show(progress.activity)
+            log(progress.observe(status))
+            watch.line.show(progress.activity)
             guard let outcome = progress.outcome else {
-                status = try nextStatus { log(progress.observeSilence(), clearing: line) }
+                status = try nextStatus { log(progress.observeSilence()) }
                 continue
             }
-            line.clear()
+            watch.line.clear()
             switch outcome {
             case .done: return try Update.show(status, options)
             case .failed(let reason): throw try failure(reason, status, code: 1)
@@ -40,28 +44,25 @@ struct UpdateMonitor {
         return try isAllowed ? Update.send(ContinueUpdate(), options) : Update.send(CancelUpdate(), options)
     }
 
-    /// Polls until the daemon answers. One that is starting may also refuse.
-    func pollStatus(timeout: Duration, onSilence: () -> Void = {}) -> UpdateStatus? {
-        let client = ControlClient(path: options.daemon.controlPath, timeout: Update.timeout)
-        let deadline = ContinuousClock.now + timeout
+    /// Waits until the daemon answers. One that is starting may also refuse.
+    func awaitStatus(timeout: Duration, onSilence: () -> Void = {}) -> UpdateStatus? {
+        watch.deadline = .now + timeout
         repeat {
-            if let status = try? client.send(GetUpdateStatus()) { return status }
+            if let status = try? watch.next() { return status }
             onSilence()
-            usleep(Self.pollMicroseconds)
-        } while ContinuousClock.now < deadline
+        } while !watch.isOverdue
         return nil
     }
 
     private func nextStatus(onSilence: () -> Void) throws -> UpdateStatus {
-        usleep(Self.pollMicroseconds)
-        if let status = pollStatus(timeout: Self.maxSilence, onSilence: onSilence) { return status }
+        if let status = awaitStatus(timeout: Self.maxSilence, onSilence: onSilence) { return status }
         let text = "this node hasn't answered for 30 minutes. Run `sudo bramble update status` on another node."
         throw Output.report(ValidationError(text), code: 2)
     }
 
-    private func log(_ lines: [String], clearing line: ProgressLine) {
+    private func log(_ lines: [String]) {
         guard !options.json, !lines.isEmpty else { return }
-        line.clear()
+        watch.line.clear()
         for text in lines { Output.writeMessage(text) }
     }
 
