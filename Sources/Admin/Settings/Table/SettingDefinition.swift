@@ -178,7 +178,6 @@ extension SettingDefinition {
         ]
         .joined()
     )
-    .moving(["alert", "alerts.delay", "alerts.heartbeat", "alerts.heartbeat_interval"], before: "backup.to")
     .moving(features.elements.filter { $0.section == "internet" }.map(\.path), before: "protect")
 
     /// The table in the order of listings and change reports.
