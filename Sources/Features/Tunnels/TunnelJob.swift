@@ -5,7 +5,6 @@ internal import ControlAPI
 internal import Dashboard
 internal import FeatureKit
 internal import LinuxPlatform
-internal import Logging
 internal import Membership
 internal import NodeCore
 internal import Publishing

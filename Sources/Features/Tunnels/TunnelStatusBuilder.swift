@@ -4,7 +4,6 @@ internal import FeatureKit
 internal import Membership
 internal import NodeCore
 internal import Publishing
-internal import Releases
 internal import Settings
 internal import Wire
 

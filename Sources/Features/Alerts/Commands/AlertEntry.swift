@@ -3,11 +3,9 @@ internal import Wire
 
 /// The setting that `bramble alert add` writes, and the secrets that it asks for.
 struct AlertEntry: Sendable {
-    private let kind: AlertTarget.Kind?
-    private let chat: String
-
-    /// Creates an entry; without a kind, for the heartbeat.
-    init(kind: AlertTarget.Kind?, chat: String) { (self.kind, self.chat) = (kind, chat) }
+    /// The service; nil for the heartbeat.
+    let kind: AlertTarget.Kind?
+    let chat: String
 
     /// A prompt for each secret.
     var prompts: [String] {

@@ -3,13 +3,10 @@ internal import Outside
 
 /// Sends alerts and heartbeats. Each call makes one request; the caller retries.
 struct AlertClient: Sendable {
-    private let http: any OutsideHTTPTransport
+    let http: any OutsideHTTPTransport
 
     /// The pause after a 429 that doesn't name one.
     private static let defaultPause = Duration.seconds(60)
-
-    /// Creates a client. Nothing is sent before its first use.
-    init(http: any OutsideHTTPTransport) { self.http = http }
 
     /// Sends a message. Returns nil if the target has taken it.
     func send(_ message: AlertMessage, to target: AlertTarget) async -> DeliveryError? {

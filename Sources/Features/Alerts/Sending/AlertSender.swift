@@ -1,12 +1,10 @@
 internal import Alerting
-internal import ClusterState
 internal import ControlAPI
 internal import FeatureKit
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
 internal import Outside
-internal import Settings
 internal import Wire
 
 /// The loop of the node that sends alerts: it drives `AlertScheduler` and `Heartbeat`, and makes their requests.

@@ -1,7 +1,6 @@
 internal import Alerting
 internal import ClusterState
 internal import Membership
-internal import Wire
 
 /// The subjects that exist. It tells a problem that was solved from one whose subject was removed or can't be seen.
 struct AlertInventory: Sendable {

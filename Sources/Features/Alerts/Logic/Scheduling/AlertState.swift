@@ -1,4 +1,3 @@
-internal import Alerting
 internal import Wire
 
 /// Debounces the condition of one subject, and detects flapping.
