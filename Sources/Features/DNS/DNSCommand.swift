@@ -31,21 +31,17 @@ struct DNSCommand: ParsableCommand {
                   bramble dns --json
                 """)
 
-        @Flag(name: .long, help: "Print the result as JSON, on one line.")
-        var json = false
-
-        @OptionGroup var options: DaemonOptions
+        @OptionGroup var options: SettingsOptions
 
         func run() throws {
-            guard let report = try options.client.requireStatus()[.dns] else {
+            guard let report = try options.daemon.client.requireStatus()[.dns] else {
                 Output.writeDiagnostic(
                     "bramble: no DNS provider is in use. Set provider, secret and names under [dns], with "
                         + "`sudo bramble config edit`. route53 also needs key_id, and rfc2136 and dyndns2 need key_id and "
                         + "server.")
                 throw ExitCode(1)
             }
-            let renderer = DNSRenderer(report, terminal: .detect(descriptor: STDOUT_FILENO))
-            Output.write(json ? try JSONCoding.string(report) + "\n" : renderer.text)
+            try options.print(report) { DNSRenderer($0, terminal: .detect(descriptor: STDOUT_FILENO)).text }
             if !report.warnings.isEmpty { throw ExitCode(1) }
         }
     }
@@ -70,18 +66,15 @@ struct DNSCommand: ParsableCommand {
         @Argument(help: "What to do.")
         var action: Action
 
-        @Flag(name: .long, help: "Print the result as JSON, on one line.")
-        var json = false
-
-        @OptionGroup var options: DaemonOptions
+        @OptionGroup var options: SettingsOptions
 
         func run() throws {
             let timeout = Duration.seconds(300)
             let reply =
                 try action == .setup
-                ? options.send(SetUpRoute53Failover(), timeout: timeout)
-                : options.send(RemoveRoute53Failover(), timeout: timeout)
-            Output.writeLine(json ? try JSONCoding.string(reply) : reply.message ?? "")
+                ? options.daemon.send(SetUpRoute53Failover(), timeout: timeout)
+                : options.daemon.send(RemoveRoute53Failover(), timeout: timeout)
+            try options.print(reply) { ($0.message ?? "") + "\n" }
         }
     }
 }

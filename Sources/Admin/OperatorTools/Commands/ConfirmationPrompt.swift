@@ -1,6 +1,7 @@
-internal import Wire
+internal import ArgumentParser
 internal import Glibc
 internal import Settings
+internal import Wire
 
 /// A yes/no prompt on the terminal.
 package enum ConfirmationPrompt {
@@ -14,6 +15,13 @@ package enum ConfirmationPrompt {
         Output.writeDiagnostic(warning)
         Output.write("\(question) [y/N] ", to: STDERR_FILENO)
         return ["y", "yes"].contains(readLine()?.lowercased().trimmed ?? "")
+    }
+
+    /// Asks as ``confirm(_:_:)`` does, and throws exit code 1 unless the answer is yes.
+    package static func require(_ warning: String, _ question: String) throws {
+        if confirm(warning, question) { return }
+        Output.writeDiagnostic("Nothing was changed.")
+        throw ExitCode(1)
     }
 
     /// Asks a question whose safe answer is yes. Any response other than no counts as yes.

@@ -92,6 +92,14 @@ package struct DaemonOptions: ParsableArguments {
         }
     }
 
+    /// Sends a request, and returns a part of the output. The command exits with 2 if that is missing.
+    package func send<Request: ControlOperation, Value>(
+        _ request: Request, for part: KeyPath<Request.Output, Value?>, timeout: Duration?
+    ) throws -> Value {
+        if let value = try send(request, timeout: timeout)[keyPath: part] { return value }
+        throw ControlClient.Failure.malformedResponse(path: controlPath).report()
+    }
+
     /// The node's configured site folder.
     package func siteFolder() throws -> String {
         let file = configuration.file.read()

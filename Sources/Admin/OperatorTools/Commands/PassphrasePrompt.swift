@@ -1,5 +1,6 @@
 internal import Glibc
 package import Settings
+internal import Wire
 
 /// Reads a secret from the terminal without echoing it.
 package enum PassphrasePrompt {
@@ -31,6 +32,17 @@ package enum PassphrasePrompt {
         guard terminal >= 0 else { throw FileEditError("there is no terminal to ask on. Use a pipe instead.") }
         defer { close(terminal) }
         return readWithoutEcho(prompt, on: terminal)
+    }
+
+    /// Reads a secret from the terminal, or else from standard input. Throws exit code 1 if there is none.
+    package static func readSecret(_ noun: String, prompt: String) throws -> String {
+        do throws(FileEditError) {
+            let secret = try (isatty(STDIN_FILENO) == 1 ? readPasted(prompt) : InputFile.readText("-")).trimmed
+            guard !secret.isEmpty else { throw FileEditError("the \(noun) is empty, so nothing was changed.") }
+            return secret
+        } catch {
+            throw Output.report(error)
+        }
     }
 
     private static let signals = [SIGINT, SIGTERM, SIGHUP, SIGQUIT]

@@ -2,7 +2,7 @@ package import ArgumentParser
 package import ControlAPI
 internal import Settings
 
-/// The options of the commands that read or change the cluster's settings, with helpers that send and print.
+/// `--json` and the daemon's options, with helpers that change the cluster's settings and print results.
 package struct SettingsOptions: ParsableArguments {
     @Flag(name: .long, help: "Print the result as JSON, on one line.")
     package var json = false
@@ -13,15 +13,18 @@ package struct SettingsOptions: ParsableArguments {
 
     /// Sends a request, and returns the part of the reply that answers it.
     package func fetch<Value>(_ part: KeyPath<ControlReply, Value?>, _ request: SettingsRequest) throws -> Value {
-        guard let value = try daemon.send(request, timeout: request.timeout)[keyPath: part] else {
-            throw ControlClient.Failure.malformedResponse(path: daemon.controlPath).report()
-        }
-        return value
+        try daemon.send(request, for: part, timeout: request.timeout)
     }
 
     /// Prints a result as JSON if that was asked for, and else as text.
     package func print<Value: Encodable>(_ value: Value, as text: (Value) -> String) throws {
         Output.write(json ? try JSONCoding.string(value) + "\n" : text(value))
+    }
+
+    /// Prints a result that may be a failure, which the JSON then includes. A failure throws exit code 1.
+    package func print(_ value: some Encodable, text: String, failure: String?) throws {
+        if json { try Output.writeJSON(value, failure: failure) } else { Output.write(text) }
+        if failure != nil { throw ExitCode(1) }
     }
 
     /// Makes a change, and prints where it is in force.

@@ -36,12 +36,7 @@ struct AlertCommand: ParsableCommand {
         let results =
             try options.daemon.send(TestAlert(name: name), timeout: AlertTargetStatus.testTimeout).alerts
         let failure = AlertTable.failure(in: results)
-        if let failure, options.json {
-            try Output.writeJSON(["alerts": results], failure: failure)
-        } else {
-            try options.print(["alerts": results]) { _ in AlertTable.text(ofTest: results) }
-        }
-        if failure != nil { throw ExitCode(1) }
+        try options.print(["alerts": results], text: AlertTable.text(ofTest: results), failure: failure)
     }
 
     struct Add: ParsableCommand {

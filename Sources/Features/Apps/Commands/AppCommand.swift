@@ -85,8 +85,7 @@ struct AppCommand: ParsableCommand {
             let app = try RolloutMonitor.app(name, in: client.requireStatus())
             let (previousRelease, allApps) = (app.release, (try? client.status())?.apps ?? [])
             if let conflict = app.portConflict(among: allApps) {
-                Output.writeDiagnostic("bramble: \(conflict)")
-                throw ExitCode(1)
+                throw Output.report(ValidationError(conflict))
             }
             let package: AppPackage
             do throws(AppPackage.Failure) { package = try AppPackage() } catch { throw Output.report(error) }
@@ -244,22 +243,18 @@ struct AppCommand: ParsableCommand {
         @Flag(name: .long, help: "Don't ask before deleting the state.")
         var yes = false
 
-        @Flag(name: .long, help: "Print the result as JSON, on one line.")
-        var json = false
-
-        @OptionGroup var options: DaemonOptions
+        @OptionGroup var options: SettingsOptions
 
         func run() throws {
             let host = try AppCommand.pseudoHost(for: name)
             let warning =
                 "All Pis delete the program of \(name) and what it has stored. Only a backup can bring that back."
-            if deleteState, !yes, ConfirmationPrompt.isInteractive, !ConfirmationPrompt.confirm(warning, "Delete it?") {
-                Output.writeDiagnostic("Nothing was changed.")
-                throw ExitCode(1)
+            if deleteState, !yes, ConfirmationPrompt.isInteractive {
+                try ConfirmationPrompt.require(warning, "Delete it?")
             }
             let request: any ControlOperation<ControlReply> = deleteState ? PurgeApp(app: name) : RemoveSite(site: host)
-            try options.execute(
-                request, json: json, defaultMessage: "removed",
+            try options.daemon.execute(
+                request, json: options.json, defaultMessage: "removed",
                 timeout: deleteState ? PurgeApp.timeout * 3 : nil)
         }
     }

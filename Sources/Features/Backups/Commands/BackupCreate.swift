@@ -23,17 +23,14 @@ struct BackupCreate: ParsableCommand {
     @Argument(help: "The file to write, or - for standard output.")
     var file: String
 
-    @Flag(name: .long, help: "Print the result as JSON, on one line.")
-    var json = false
-
-    @OptionGroup var options: DaemonOptions
+    @OptionGroup var options: SettingsOptions
 
     private static let incomplete = ExitCode(4)
 
     func validate() throws {
         if file.isEmpty { throw ValidationError("Write the name of a file, or - for standard output.") }
         guard file == "-" else { return }
-        if json { throw ValidationError("With --json, write the name of a file.") }
+        if options.json { throw ValidationError("With --json, write the name of a file.") }
         if isatty(STDOUT_FILENO) == 1 {
             throw ValidationError("A backup can't go to a terminal. Add `> FILE`, and use ssh without -t.")
         }
@@ -41,7 +38,7 @@ struct BackupCreate: ParsableCommand {
 
     func run() throws {
         let report = try file == "-" ? create(to: STDOUT_FILENO, name: "The backup") : createFile()
-        if json { try Output.writeJSON(report, failure: nil) } else { describe(report) }
+        if options.json { try Output.writeJSON(report, failure: nil) } else { describe(report) }
         if !report.missing.isEmpty { throw Self.incomplete }
     }
 
@@ -63,7 +60,7 @@ struct BackupCreate: ParsableCommand {
     private func create(to descriptor: Int32, name: String) throws -> CreatedBackupReport {
         let progress = ProgressLine()
         defer { progress.clear() }
-        let client = BackupClient(controlPath: options.controlPath)
+        let client = BackupClient(controlPath: options.daemon.controlPath)
         do throws(PublishClient.Failure) {
             return try client.create(to: descriptor, name: name) { progress.show("Written: \(HumanFormat.size($0))") }
         } catch {

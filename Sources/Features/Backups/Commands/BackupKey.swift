@@ -31,10 +31,7 @@ struct BackupKey: ParsableCommand {
     @Flag(name: .long, help: "With --new: don't ask.")
     var yes = false
 
-    @Flag(name: .long, help: "Print the result as JSON, on one line.")
-    var json = false
-
-    @OptionGroup var options: DaemonOptions
+    @OptionGroup var options: SettingsOptions
 
     func validate() throws {
         if saved, new { throw ValidationError("Use --new first, save the new key, and then use --saved.") }
@@ -42,8 +39,8 @@ struct BackupKey: ParsableCommand {
     }
 
     func run() throws {
-        let report = try options.send(request(), timeout: BackupRequest.timeout)
-        if json { return try Output.writeJSON(report, failure: nil) }
+        let report = try options.daemon.send(request(), timeout: BackupRequest.timeout)
+        if options.json { return try Output.writeJSON(report, failure: nil) }
         guard let text = report.fileText else {
             return Output.writeMessage(
                 "The recovery key \(TerminalText.escape(report.fingerprint ?? "")) counts as saved. If [backup] names a "
@@ -58,7 +55,7 @@ struct BackupKey: ParsableCommand {
 
     private func request() throws -> BackupRequest {
         guard new else { return BackupRequest(saved ? .confirmKey : .showKey) }
-        let status = try options.send(BackupRequest(.keyStatus), timeout: BackupRequest.timeout)
+        let status = try options.daemon.send(BackupRequest(.keyStatus), timeout: BackupRequest.timeout)
         guard let fingerprint = status.fingerprint else { return BackupRequest(.showKey) }
         let warning =
             "The cluster would forget its recovery key \(TerminalText.escape(fingerprint)). Your earlier backups only "

@@ -26,9 +26,7 @@ struct BackupList: ParsableCommand {
 
     func run() throws {
         let request = NightlyRequest(.list, place: from)
-        guard let listing = try options.daemon.send(request, timeout: .seconds(300)).nightly?.listing else {
-            throw ControlClient.Failure.malformedResponse(path: options.daemon.controlPath).report()
-        }
+        let listing = try options.daemon.send(request, for: \.nightly?.listing, timeout: .seconds(300))
         try options.print(listing) { NightlyText.table($0, terminal: .detect(descriptor: STDOUT_FILENO)) }
     }
 }

@@ -24,10 +24,7 @@ struct BackupNow: ParsableCommand {
     private static let startTimeout = Duration.seconds(180)
 
     func run() throws {
-        guard
-            let attempt = try options.daemon.send(NightlyRequest(.now), timeout: .seconds(30)).nightly?
-                .attempt
-        else { throw ControlClient.Failure.malformedResponse(path: options.daemon.controlPath).report() }
+        let attempt = try options.daemon.send(NightlyRequest(.now), for: \.nightly?.attempt, timeout: .seconds(30))
         let status = try wait(for: attempt)
         guard status.problem == nil, let backup = status.lastGood else {
             throw Output.report(ValidationError("the backup has failed. " + TerminalText.escape(status.problem ?? "")))

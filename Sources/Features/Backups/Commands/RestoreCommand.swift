@@ -35,20 +35,6 @@ struct RestoreCommand: ParsableCommand {
         return (String(parts[0]), String(parts[1]))
     }
 
-    /// The options of the commands that only send one request.
-    struct Options: ParsableArguments {
-        @Flag(name: .long, help: "Print the result as JSON, on one line.")
-        var json = false
-
-        @OptionGroup var daemon: DaemonOptions
-
-        func execute(_ request: RestoreRequest) throws {
-            let reply = try daemon.send(request, timeout: timeout).reply
-            if json { return Output.writeLine(try JSONCoding.string(reply)) }
-            Output.writeMessage(TerminalText.escape(reply.message ?? ""))
-        }
-    }
-
     struct Status: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "status",
@@ -58,7 +44,7 @@ struct RestoreCommand: ParsableCommand {
                   sudo bramble restore status
                 """)
 
-        @OptionGroup var options: Options
+        @OptionGroup var options: SettingsOptions
 
         func run() throws {
             let report = try options.daemon.send(RestoreRequest(.status), timeout: timeout).restore
@@ -90,7 +76,7 @@ struct RestoreCommand: ParsableCommand {
         @Flag(name: .long, inversion: .prefixedNo, help: "Keep the settings that were added after the backup.")
         var keepAdded: Bool?
 
-        @OptionGroup var options: Options
+        @OptionGroup var options: SettingsOptions
 
         func run() throws {
             try options.execute(RestoreRequest(.confirm, options: RestoreOptions(keepAdded: keepAdded ?? ask())))
@@ -122,7 +108,7 @@ struct RestoreCommand: ParsableCommand {
                   sudo bramble restore cancel
                 """)
 
-        @OptionGroup var options: Options
+        @OptionGroup var options: SettingsOptions
 
         func run() throws { try options.execute(RestoreRequest(.cancel)) }
     }
@@ -144,7 +130,7 @@ struct RestoreCommand: ParsableCommand {
             transform: RestoreCommand.parseAssignment)
         var assignments: [(old: String, new: String)]
 
-        @OptionGroup var options: Options
+        @OptionGroup var options: SettingsOptions
 
         func run() throws {
             let nodes = Dictionary(assignments.map { ($0.old, $0.new) }) { $1 }
@@ -159,5 +145,13 @@ extension RestoreCommand: SecretPromptingCommand {
         guard arguments.contains(where: { $0.uppercased().contains("AGE-SECRET-KEY-1") }) else { return nil }
         return "an argument has a recovery key, so nothing was changed. `bramble restore --key-file` takes the "
             + "name of a file with the key, or - to paste it."
+    }
+}
+
+extension SettingsOptions {
+    func execute(_ request: RestoreRequest) throws {
+        let reply = try daemon.send(request, timeout: RestoreCommand.timeout).reply
+        if json { return Output.writeLine(try JSONCoding.string(reply)) }
+        Output.writeMessage(TerminalText.escape(reply.message ?? ""))
     }
 }

@@ -187,10 +187,7 @@ struct RestoreFile: ParsableCommand {
                 : Output.writeDiagnostic("bramble: \(message)")
             throw ExitCode(1)
         }
-        guard ConfirmationPrompt.confirm("", "Restore it?") else {
-            Output.writeDiagnostic("Nothing was changed.")
-            throw ExitCode(1)
-        }
+        try ConfirmationPrompt.require("", "Restore it?")
     }
 
     /// The daemon goes on if the command is interrupted.

@@ -46,7 +46,7 @@ extension HomeCommand {
         @Option(name: .long, help: .init("How long the code works, up to 168h.", valueName: "time"))
         var validFor = "24h"
 
-        @OptionGroup var options: Options
+        @OptionGroup var options: SettingsOptions
 
         private struct Result: Encodable {
             let name: String
@@ -104,7 +104,7 @@ extension HomeCommand {
         @Flag(name: .long, help: "Don't ask.")
         var yes = false
 
-        @OptionGroup var options: Options
+        @OptionGroup var options: SettingsOptions
 
         func run() throws {
             let join: JoinRequest
@@ -112,13 +112,9 @@ extension HomeCommand {
                 throw Output.report(error)
             }
             guard yes || ConfirmationPrompt.isInteractive else {
-                Output.writeDiagnostic("bramble: \(join.consequences) Nothing was changed. To join, add --yes.")
-                throw ExitCode(1)
+                throw Output.report(ValidationError("\(join.consequences) Nothing was changed. To join, add --yes."))
             }
-            guard yes || ConfirmationPrompt.confirm(join.consequences, "Join?") else {
-                Output.writeDiagnostic("Nothing was changed.")
-                throw ExitCode(1)
-            }
+            if !yes { try ConfirmationPrompt.require(join.consequences, "Join?") }
             if join.waitsForInviter, !options.json { Output.writeDiagnostic("Waiting for the other home to connect.") }
             try options.execute(join.request(addresses: address))
         }

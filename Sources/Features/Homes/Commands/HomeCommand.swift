@@ -22,31 +22,6 @@ struct HomeCommand: ParsableCommand {
             """,
         subcommands: [Invite.self, Join.self, List.self, Remove.self, Rename.self, Address.self])
 
-    /// The options that all subcommands have.
-    struct Options: ParsableArguments {
-        @Flag(name: .long, help: "Print the result as JSON, on one line.")
-        var json = false
-
-        @OptionGroup var daemon: DaemonOptions
-
-        private struct Result: Encodable {
-            let ok = true
-            let message: String?
-            let homes: [HomeStatus]
-        }
-
-        func send(_ request: HomeRequest) throws -> HomeRequest.Output {
-            try daemon.send(request, timeout: request.timeout)
-        }
-
-        /// Sends a request and prints its result.
-        func execute(_ request: HomeRequest) throws {
-            let reply = try send(request)
-            guard json else { return Output.writeMessage(reply.message ?? "done") }
-            Output.writeLine(try JSONCoding.string(Result(message: reply.message, homes: reply.homes.homes)))
-        }
-    }
-
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "list",
@@ -57,12 +32,11 @@ struct HomeCommand: ParsableCommand {
                   bramble home list --json
                 """)
 
-        @OptionGroup var options: Options
+        @OptionGroup var options: SettingsOptions
 
         func run() throws {
             let report = try options.send(HomeRequest(.list)).homes
-            if options.json { return Output.writeLine(try JSONCoding.string(report)) }
-            Output.write(HomeTable(report: report, terminal: .detect(descriptor: STDOUT_FILENO)).text)
+            try options.print(report) { HomeTable(report: $0, terminal: .detect(descriptor: STDOUT_FILENO)).text }
         }
     }
 
@@ -81,7 +55,7 @@ struct HomeCommand: ParsableCommand {
         @Argument(help: "The home's name. `bramble home list` shows it.", transform: Pasted.name)
         var name: String
 
-        @OptionGroup var options: Options
+        @OptionGroup var options: SettingsOptions
 
         func run() throws { try options.execute(HomeRequest(.remove, name: name)) }
     }
@@ -102,7 +76,7 @@ struct HomeCommand: ParsableCommand {
         @Argument(help: "The new name, after the old one if it isn't this home's.", transform: Pasted.name)
         var names: [String]
 
-        @OptionGroup var options: Options
+        @OptionGroup var options: SettingsOptions
 
         func validate() throws {
             guard names.count <= 2 else { throw ValidationError("Write the new name, or the old and the new one.") }
@@ -137,12 +111,31 @@ struct HomeCommand: ParsableCommand {
         @Flag(name: .customLong("none"), help: "The home has no address, and only dials out.")
         var hasNone = false
 
-        @OptionGroup var options: Options
+        @OptionGroup var options: SettingsOptions
 
         func validate() throws {
             guard address.isEmpty == hasNone else { throw ValidationError("Use either --address or --none.") }
         }
 
         func run() throws { try options.execute(HomeRequest(.setAddresses, name: name, addresses: address)) }
+    }
+}
+
+extension SettingsOptions {
+    private struct Result: Encodable {
+        let ok = true
+        let message: String?
+        let homes: [HomeStatus]
+    }
+
+    func send(_ request: HomeRequest) throws -> HomeRequest.Output {
+        try daemon.send(request, timeout: request.timeout)
+    }
+
+    /// Sends a request and prints its result.
+    func execute(_ request: HomeRequest) throws {
+        let reply = try send(request)
+        guard json else { return Output.writeMessage(reply.message ?? "done") }
+        Output.writeLine(try JSONCoding.string(Result(message: reply.message, homes: reply.homes.homes)))
     }
 }

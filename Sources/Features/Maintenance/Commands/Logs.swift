@@ -47,10 +47,7 @@ struct Logs: ParsableCommand {
     @Option(help: .init("How many lines, at most \(LogRequest.maxLimit).", valueName: "count"))
     var lines = LogRequest.defaultLimit
 
-    @Flag(name: .long, help: "Print the result as JSON, on one line.")
-    var json = false
-
-    @OptionGroup var options: DaemonOptions
+    @OptionGroup var options: SettingsOptions
 
     private var request: LogRequest {
         LogRequest(node: node, app: app, tunnel: tunnel, level: level, text: text, limit: lines)
@@ -61,9 +58,9 @@ struct Logs: ParsableCommand {
     }
 
     func run() throws {
-        let report = try options.send(request, timeout: LogRequest.timeout)
+        let report = try options.daemon.send(request, timeout: LogRequest.timeout)
         let failure = report.answeredCount == 0 ? "no node has sent its log" : nil
-        if json {
+        if options.json {
             try Output.writeJSON(report, failure: failure)
         } else {
             let width = report.lines.map(\.node.count).max() ?? 0

@@ -66,21 +66,16 @@ struct PowerOptions: ParsableArguments {
     @Flag(name: .shortAndLong, help: "Don't ask first, even if this takes the site down.")
     var yes = false
 
-    @Flag(name: .long, help: "Print the result as JSON, on one line.")
-    var json = false
-
-    @OptionGroup var daemon: DaemonOptions
+    @OptionGroup var options: SettingsOptions
 
     /// Asks `question` if there is something to warn of, and sends the request.
     func execute(_ action: PowerRequest.Action, question: String) throws {
         if !yes, ConfirmationPrompt.isInteractive,
-            let warning = PowerWarning(action, of: node, in: try daemon.client.requireStatus()),
-            !ConfirmationPrompt.confirm(warning.text, question)
+            let warning = PowerWarning(action, of: node, in: try options.daemon.client.requireStatus())
         {
-            Output.writeDiagnostic("Nothing was changed.")
-            throw ExitCode(1)
+            try ConfirmationPrompt.require(warning.text, question)
         }
-        let reply = try daemon.send(PowerRequest(action, node: node), timeout: PowerRequest.timeout)
-        json ? Output.writeLine(try JSONCoding.string(reply)) : Output.writeMessage(reply.message ?? "")
+        try options.daemon.execute(
+            PowerRequest(action, node: node), json: options.json, defaultMessage: "", timeout: PowerRequest.timeout)
     }
 }

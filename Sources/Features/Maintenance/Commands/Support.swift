@@ -24,10 +24,7 @@ struct Support: ParsableCommand {
     @Argument(help: "The file to write, or - for standard output.")
     var file: String
 
-    @Flag(name: .long, help: "Print the result as JSON, on one line.")
-    var json = false
-
-    @OptionGroup var options: DaemonOptions
+    @OptionGroup var options: SettingsOptions
 
     private struct Summary: Encodable {
         let file: String
@@ -36,16 +33,16 @@ struct Support: ParsableCommand {
     }
 
     func validate() throws {
-        if json, file == "-" { throw ValidationError("With --json, write the name of a file.") }
+        if options.json, file == "-" { throw ValidationError("With --json, write the name of a file.") }
     }
 
     func run() throws {
-        let support = try options.send(GetSupportFile(), timeout: SupportFile.timeout)
+        let support = try options.daemon.send(GetSupportFile(), timeout: SupportFile.timeout)
         let (bytes, name) = (support.bytes, TerminalText.escape(file))
         do { try write(bytes) } catch {
             throw Output.report(ValidationError("can't write \(name): \(error). Choose another file."))
         }
-        if json {
+        if options.json {
             return try Output.writeJSON(Summary(file: file, bytes: bytes.count, missing: support.missing), failure: nil)
         }
         for node in support.missing { Output.writeDiagnostic("bramble: the file lacks details of \(node.text)") }

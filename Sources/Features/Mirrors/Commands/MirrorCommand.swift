@@ -41,13 +41,7 @@ struct MirrorCommand: ParsableCommand {
             mirrors = try send(AwaitMirrors(name: name))
         }
         progress.clear()
-        let failure = MirrorTable.failure(in: mirrors)
-        if let failure, options.json {
-            try Output.writeJSON(["mirrors": mirrors], failure: failure)
-        } else {
-            try options.print(["mirrors": mirrors]) { _ in text(of: mirrors) }
-        }
-        if failure != nil { throw ExitCode(1) }
+        try options.print(["mirrors": mirrors], text: text(of: mirrors), failure: MirrorTable.failure(in: mirrors))
     }
 
     private static func text(of mirrors: [MirrorStatus]) -> String {
@@ -99,8 +93,7 @@ struct MirrorCommand: ParsableCommand {
         func validate() throws { _ = try MirrorCommand.path(for: name) }
 
         func run() throws {
-            let secret: String
-            do throws(FileEditError) { secret = try readSecret() } catch { throw Output.report(error) }
+            let secret = try PassphrasePrompt.readSecret("secret", prompt: "Paste the secret of the access key: ")
             let fields = [
                 "bucket": bucket, "key_id": keyId, "secret": secret, "endpoint": endpoint, "region": region,
                 "prefix": prefix, "site": site,
@@ -112,15 +105,6 @@ struct MirrorCommand: ParsableCommand {
             if !options.json { Output.write(SettingsText.change(change)) }
             // A change of the settings starts a sync.
             try MirrorCommand.wait(for: name, startsSync: change.differences.isEmpty, options)
-        }
-
-        private func readSecret() throws(FileEditError) -> String {
-            let text =
-                isatty(STDIN_FILENO) == 1
-                ? try PassphrasePrompt.readPasted("Paste the secret of the access key: ") : try InputFile.readText("-")
-            let secret = text.trimmed
-            guard !secret.isEmpty else { throw FileEditError("the secret is empty, so nothing was changed.") }
-            return secret
         }
     }
 

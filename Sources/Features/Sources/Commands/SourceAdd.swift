@@ -182,17 +182,7 @@ struct SourceAdd: ParsableCommand {
     }
 
     private func readSecret(_ noun: String) throws -> String {
-        let text: String
-        do throws(FileEditError) {
-            text =
-                isatty(STDIN_FILENO) == 1
-                ? try PassphrasePrompt.readPasted("Paste the \(noun): ") : try InputFile.readText("-")
-        } catch {
-            throw Output.report(error)
-        }
-        let secret = String(text.trimmed)
-        if secret.isEmpty { throw Output.report(FileEditError("the \(noun) is empty, so nothing was changed.")) }
-        return secret
+        try PassphrasePrompt.readSecret(noun, prompt: "Paste the \(noun): ")
     }
 
     /// Prints the deploy key, and returns whether a person has said that it is added.

@@ -31,17 +31,12 @@ struct SourceWebhook: ParsableCommand {
 
     func run() throws {
         let source = try SourceCommand.resolve(name, options)
-        var report = try fetch(source)
+        var report = try options.daemon.send(GetWebhook(name: source))
         if new || remove || report.secret == nil {
             _ = try options.fetch(\.change, remove ? report.removal : report.renewal)
-            report = try fetch(source)
+            report = try options.daemon.send(GetWebhook(name: source))
         }
         try options.print(report, as: Self.text)
-    }
-
-    private func fetch(_ source: String) throws -> WebhookReport {
-        let report = try options.daemon.send(GetWebhook(name: source))
-        return report
     }
 
     static func text(of report: WebhookReport) -> String {

@@ -3,24 +3,16 @@ internal import ControlAPI
 internal import Glibc
 internal import OperatorTools
 
-/// The options of `vitals`, `traffic` and `events`.
-struct TelemetryOptions: ParsableArguments {
-    @Flag(name: .long, help: "Print the result as JSON, on one line.")
-    var json = false
-
-    @OptionGroup var daemon: DaemonOptions
-
+extension SettingsOptions {
     /// Sends a request, and prints one part of the reply.
-    func show<Report: Encodable>(
+    fileprivate func show<Report: Encodable>(
         _ request: TelemetryRequest, _ part: KeyPath<TelemetryRequest.Output, Report?>,
         render: (TelemetryTables, Report) -> String
     ) throws {
         guard let report = try daemon.send(request, timeout: .seconds(15))[keyPath: part] else {
-            Output.writeDiagnostic("bramble: the daemon's answer is empty. Try again.")
-            throw ExitCode(1)
+            throw Output.report(ValidationError("the daemon's answer is empty. Try again."))
         }
-        if json { return Output.writeLine(try JSONCoding.string(report)) }
-        Output.write(render(TelemetryTables(terminal: .detect(descriptor: STDOUT_FILENO)), report))
+        try print(report) { render(TelemetryTables(terminal: .detect(descriptor: STDOUT_FILENO)), $0) }
     }
 }
 
@@ -36,7 +28,7 @@ struct Vitals: ParsableCommand {
               bramble vitals --json | jq '.nodes[].temperature_celsius'
             """)
 
-    @OptionGroup var options: TelemetryOptions
+    @OptionGroup var options: SettingsOptions
 
     func run() throws { try options.show(TelemetryRequest(.vitals), \.vitals) { $0.text($1) } }
 }
@@ -56,7 +48,7 @@ struct Traffic: ParsableCommand {
     @Flag(name: .long, help: "Show the last day in steps of 15 minutes, instead of the last hour by the minute.")
     var day = false
 
-    @OptionGroup var options: TelemetryOptions
+    @OptionGroup var options: SettingsOptions
 
     func run() throws {
         try options.show(TelemetryRequest(.traffic, range: day ? .day : .hour), \.traffic) { $0.text($1) }
@@ -87,7 +79,7 @@ struct Events: ParsableCommand {
     @Option(name: .long, help: .init("Only the events of this many hours.", valueName: "count"))
     var hours: UInt16?
 
-    @OptionGroup var options: TelemetryOptions
+    @OptionGroup var options: SettingsOptions
 
     func validate() throws {
         guard TelemetryRequest.limits.contains(limit) else { throw ValidationError("--limit must be from 1 to 1000.") }
