@@ -154,18 +154,17 @@ struct RestoreFile: ParsableCommand {
     }
 
     private func stage(_ file: String, key: String) throws -> String {
-        let descriptor = file == "-" ? dup(STDIN_FILENO) : open(file, O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else {
-            let code = errno
-            let error = SystemError(operation: "open \(TerminalText.escape(file))", code: code)
-            throw Output.report(ValidationError("\(error). Nothing was changed."))
-        }
+        let descriptor = try FileUpload.open(file)
         defer { close(descriptor) }
         let progress = ProgressLine()
         progress.show("reading and verifying the file")
         do throws(PublishClient.Failure) {
             defer { progress.clear() }
-            return try RestoreClient(controlPath: daemon.controlPath).stage(descriptor, key: key)
+            let reply = try FileUpload.send(descriptor, with: RestoreUpload(key: key), to: daemon) {
+                try RestoreRequest.decodeReply($0.utf8)
+            }
+            if let id = RestoreRequest.output(of: reply)?.restore?.id { return id }
+            throw .failed(TerminalText.escape(reply.error ?? ""))
         } catch {
             defer { suggestKeyFile(after: "\(error)") }
             throw error.report()

@@ -53,16 +53,15 @@ struct UpdateInstall: ParsableCommand {
     }
 
     private func upload(_ path: String) throws -> String {
-        let descriptor = path == "-" ? dup(STDIN_FILENO) : open(path, O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else {
-            let code = errno
-            let error = SystemError(operation: "open \(TerminalText.escape(path))", code: code)
-            throw Output.report(ValidationError("\(error). Nothing was changed."))
-        }
+        let descriptor = try FileUpload.open(path)
         defer { close(descriptor) }
         if !rollout.options.json { Output.writeMessage("Reading and verifying the bundle. This can take minutes.") }
         do throws(PublishClient.Failure) {
-            return try BundleClient(controlPath: rollout.options.daemon.controlPath).upload(descriptor)
+            let reply = try FileUpload.send(descriptor, with: BundleUpload(), to: rollout.options.daemon) {
+                try JSONCoding.decode(BundleUpload.Reply.self, from: $0.utf8)
+            }
+            if let digest = reply.update?.digest { return digest }
+            throw .failed(TerminalText.escape(reply.error ?? ""))
         } catch {
             throw error.report()
         }
