@@ -12,11 +12,6 @@ internal import Wire
 
 /// Updates of the cards' system: the owner's commands and the reports. `RolloutDriver` does the work, on every node.
 final class UpdateJob: Job {
-    /// Why a command changed nothing, in full sentences.
-    struct Failure: Error, Hashable, CustomStringConvertible {
-        let description: String
-    }
-
     /// A `start` whose bundle this node has yet to get and check.
     private struct Order: Equatable {
         let id = UInt64.random(in: 1 ... .max)
@@ -57,12 +52,12 @@ final class UpdateJob: Job {
 
     /// Starts a rollout of a bundle that this node has.
     func start(_ checked: CheckedBundle, allowsDowntime: Bool, retries: Bool, isUnattended: Bool = false)
-        async throws(Failure)
+        async throws(Refusal)
     {
         let bundle = SystemVersion(checked.version).flatMap {
             UpdateBundle(version: $0, compatible: checked.compatible, digest: checked.digest, size: checked.size)
         }
-        guard let bundle else { throw Failure(description: "The bundle's version isn't valid. Nothing has changed.") }
+        guard let bundle else { throw Refusal("The bundle's version isn't valid. Nothing has changed.") }
         try await command { (commands) throws(UpdateRefusal) in
             let changes = try commands.update(
                 to: bundle, id: .random(in: 1 ... .max), allowsDowntime: allowsDowntime, retries: retries)
@@ -96,7 +91,7 @@ final class UpdateJob: Job {
         }
     }
 
-    private func rollBack(_ request: RollBackUpdate) async throws(Failure) {
+    private func rollBack(_ request: RollBackUpdate) async throws(Refusal) {
         let closedPages = request.force == true ? nil : context.sites.closedPagesNote()
         try await command { (commands) throws(UpdateRefusal) in
             try commands.rollback(
@@ -106,16 +101,16 @@ final class UpdateJob: Job {
     }
 
     /// Hands an order to `executeOrder`, and waits a moment, so that a quick refusal is the reply.
-    private func place(_ new: Order) async throws(Failure) {
+    private func place(_ new: Order) async throws(Refusal) {
         order.update { if $0 == nil || $0?.failure != nil { $0 = new } }
         guard order.value?.id == new.id else {
-            throw Failure(description: "This node is getting a bundle already. Wait, or run `bramble update cancel`.")
+            throw Refusal("This node is getting a bundle already. Wait, or run `bramble update cancel`.")
         }
         let deadline = ContinuousClock.now + Self.replyDelay
         while let current = order.value, current.id == new.id, ContinuousClock.now < deadline {
             if let failure = current.failure {
                 order.update { if $0?.id == new.id { $0 = nil } }
-                throw Failure(description: failure)
+                throw Refusal(failure)
             }
             guard await sleepUnlessCancelled(.milliseconds(50)) else { return }
         }
@@ -149,7 +144,7 @@ final class UpdateJob: Job {
     }
 
     /// Stops the download, or else the rollout, or else ends the warning about a failed one.
-    private func cancel() async throws(Failure) {
+    private func cancel() async throws(Refusal) {
         let (report, pending) = (report(context.node.view), order.value)
         order.publish(nil)
         if let report, let pending, isShown(pending, beside: report) { return }
@@ -161,14 +156,14 @@ final class UpdateJob: Job {
         }
     }
 
-    private static let notStored = Failure(
-        description: "This node couldn't store the request. Try again, or use another node.")
+    private static let notStored = Refusal(
+        "This node couldn't store the request. Try again, or use another node.")
 
     /// Writes the records of a command, and returns when this node's status shows them.
-    private func command(_ make: (UpdateCommands) throws(UpdateRefusal) -> RecordChanges) async throws(Failure) {
+    private func command(_ make: (UpdateCommands) throws(UpdateRefusal) -> RecordChanges) async throws(Refusal) {
         guard await context.changes.node(once: { $0.siteAccess != .awaitingPeers }) != nil,
             let view = driver.view(context.node.view)
-        else { throw Failure(description: "This node is still starting. Try again in a moment.") }
+        else { throw Refusal("This node is still starting. Try again in a moment.") }
         let changes: RecordChanges
         do throws(UpdateRefusal) {
             changes = try make(UpdateCommands(view))
@@ -179,7 +174,7 @@ final class UpdateJob: Job {
                 case .closedPages: " To roll back anyway, run the command with --force."
                 default: ""
                 }
-            throw Failure(description: TerminalText.escape(error.description) + advice)
+            throw Refusal(TerminalText.escape(error.description) + advice)
         }
         let appliedAt = LatestValue<Instant?>(nil)
         let isStored = await context.node.update(

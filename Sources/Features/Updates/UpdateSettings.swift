@@ -13,9 +13,6 @@ struct UpdateSettings: Hashable, Sendable {
     /// The local time in which such an update may start; nil for any time.
     var window = QuietHours(start: 4 * 60, end: 6 * 60)
 
-    /// The window as in the configuration file.
-    var windowText: String { Self.format(window) }
-
     /// Whether an update may start without a command at a local time, which is nil while the clock isn't set.
     func allowsInstall(atMinuteOfDay minute: Int?) -> Bool {
         guard installs, !feedURL.isEmpty else { return false }

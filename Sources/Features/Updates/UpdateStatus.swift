@@ -1,7 +1,9 @@
+internal import Alerting
+
 /// The systems on the cluster's cards, and the running or latest update. It has no URL and no other secret.
 struct UpdateStatus: Codable, Hashable, Sendable {
     /// What the cluster is doing.
-    enum State: String, CaseIterable, Codable, Hashable, Sendable {
+    enum State: String, ExtensibleEnum {
         /// There has been no update.
         case idle
         /// This node downloads or verifies the bundle.
@@ -22,14 +24,12 @@ struct UpdateStatus: Codable, Hashable, Sendable {
         /// Whether the update has yet to end.
         var isActive: Bool { [.downloading, .running, .asking, .unknown].contains(self) }
 
-        /// Decodes any text, because two versions run side by side during an update.
-        init(from decoder: any Decoder) throws {
-            self = Self(rawValue: try decoder.singleValueContainer().decode(String.self)) ?? .unknown
-        }
+        /// Stands for any other text, because two versions run side by side during an update.
+        static let fallback = unknown
     }
 
     /// What one node is doing. The steps of an update are in their order.
-    enum Phase: String, CaseIterable, Codable, Hashable, Sendable {
+    enum Phase: String, ExtensibleEnum {
         /// It has no part in an update now.
         case idle
         /// It has no slots: it was installed from the package, or its card is from before there were updates.
@@ -59,10 +59,8 @@ struct UpdateStatus: Codable, Hashable, Sendable {
         /// A phase that only a later version knows.
         case unknown
 
-        /// Decodes any text, because two versions run side by side during an update.
-        init(from decoder: any Decoder) throws {
-            self = Self(rawValue: try decoder.singleValueContainer().decode(String.self)) ?? .unknown
-        }
+        /// Stands for any other text, because two versions run side by side during an update.
+        static let fallback = unknown
     }
 
     /// One member of the cluster.

@@ -14,7 +14,7 @@ struct UpdateSettingsTests {
     @Test("by default, nothing is looked for or installed")
     func defaults() throws {
         let update = try #require(parse("").update)
-        #expect(update.feedURL.isEmpty && !update.installs && update.windowText == "04:00-06:00")
+        #expect(update.feedURL.isEmpty && !update.installs && UpdateSettings.format(update.window) == "04:00-06:00")
     }
 
     @Test("a window may span midnight, or be the whole day")

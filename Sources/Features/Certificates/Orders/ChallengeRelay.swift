@@ -60,16 +60,9 @@ struct ChallengeRelay: Sendable {
     ) async -> [HomeID] {
         let request = CertificateRequest.relay(challenges, origin: origin, forwardTo: forwardTo).encoded
         let timeout = forwardTo.isEmpty ? Self.timeout : Self.timeout * 2
-        return await withTaskGroup(of: [HomeID].self) { group in
-            for home in homes {
-                group.addTask {
-                    let response = try? await context.links.request(.certificate, request, to: home, timeout: timeout)
-                    return CertificateRequest.homes(inResponse: response ?? []).filter(([home] + forwardTo).contains)
-                }
-            }
-            var reached: [HomeID] = []
-            for await homes in group { reached += homes }
-            return reached
-        }
+        return await homes.concurrentMap { home -> [HomeID] in
+            let response = try? await context.links.request(.certificate, request, to: home, timeout: timeout)
+            return CertificateRequest.homes(inResponse: response ?? []).filter(([home] + forwardTo).contains)
+        }.flatMap { $0 }
     }
 }

@@ -65,14 +65,9 @@ struct OrderGate: Sendable {
         guard !unreached.isEmpty, history.nextOrder == .whenDue else { return .proceed }
         guard Self.elapsed(since: &unreachedSince) >= Self.linkGracePeriod else { return .wait }
         let forecast = ValidationForecast(unreachedHomes: unreached.map(\.name), history: history, at: time)
-        let obstacles = await withTaskGroup(of: FailedName?.self) { group in
-            for name in names {
-                group.addTask { forecast.obstacle(for: name, answeringHomes: await Self.answeringHomes(of: name)) }
-            }
-            var obstacles: [FailedName] = []
-            for await case let obstacle? in group { obstacles.append(obstacle) }
-            return obstacles.sorted { $0.name < $1.name }
-        }
+        let obstacles = await names.sorted().concurrentMap {
+            forecast.obstacle(for: $0, answeringHomes: await Self.answeringHomes(of: $0))
+        }.compactMap { $0 }
         return obstacles.isEmpty ? .proceed : .blocked(obstacles)
     }
 

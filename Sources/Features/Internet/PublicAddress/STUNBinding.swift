@@ -3,9 +3,6 @@ internal import Wire
 
 /// A STUN Binding transaction (RFC 8489), which tells a client its address as the server sees it.
 struct STUNBinding: Hashable, Sendable {
-    /// The port of a server for which none is given.
-    static let defaultPort: UInt16 = 3478
-
     private static let magicCookie: UInt32 = 0x2112_A442
     private static let requestType: UInt16 = 0x0001
     private static let successType: UInt16 = 0x0101

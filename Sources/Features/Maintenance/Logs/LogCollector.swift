@@ -82,11 +82,7 @@ struct LogCollector: Sendable {
 /// The wall clock for log lines. It needn't be right.
 private enum LogClock {
     /// The Unix time in milliseconds.
-    static var nowMilliseconds: Int64 {
-        var time = timespec()
-        clock_gettime(CLOCK_REALTIME, &time)
-        return Int64(time.tv_sec) * 1000 + Int64(time.tv_nsec) / 1_000_000
-    }
+    static var nowMilliseconds: Int64 { Int64(clamping: WallClock.uncheckedMilliseconds) }
 
     /// The Unix time in milliseconds at which the monotonic clock was zero.
     static var bootMilliseconds: Int64 { nowMilliseconds - MonotonicClock.now().nanoseconds / 1_000_000 }
