@@ -15,12 +15,9 @@ struct MirrorStatus: Codable, Hashable, Sendable {
     /// A number of files, and their size.
     struct Amount: Codable, Hashable, Sendable {
         /// The number of files.
-        var files: Int
+        var files: Int = 0
         /// Their size in bytes.
-        var bytes: UInt64
-
-        /// Creates an amount.
-        init(files: Int = 0, bytes: UInt64 = 0) { (self.files, self.bytes) = (files, bytes) }
+        var bytes: UInt64 = 0
     }
 
     /// How far a sync is.
@@ -31,9 +28,6 @@ struct MirrorStatus: Codable, Hashable, Sendable {
         var total = Amount()
         /// The number of objects that it has deleted.
         var deleted = 0
-
-        /// Creates the progress of a sync that has just begun.
-        init() {}
     }
 
     /// A complete sync that has changed the bucket.
@@ -46,11 +40,6 @@ struct MirrorStatus: Codable, Hashable, Sendable {
         var milliseconds: Int
         /// When it ended, in seconds since 1970; nil if the node didn't know the time.
         var time: UInt64?
-
-        /// Creates a change.
-        init(sent: Amount, deleted: Int, milliseconds: Int, time: UInt64?) {
-            (self.sent, self.deleted, self.milliseconds, self.time) = (sent, deleted, milliseconds, time)
-        }
     }
 
     /// The name in the settings.

@@ -32,7 +32,7 @@ package enum MirrorsFeature: Feature {
     package static func makeJobs(_ context: any FeatureContext) -> [any Job] { [MirrorJob(context)] }
 
     package static func statusLines(of report: StatusReport, terminal: TerminalInfo) -> [String]? {
-        report[.mirrors].map { MirrorTable($0, terminal: terminal).lines }
+        report[.mirrors].map { MirrorTable(mirrors: $0, terminal: terminal).lines }
     }
 
     package static func outsideServers(in configuration: Configuration) -> [String] {

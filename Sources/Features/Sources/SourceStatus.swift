@@ -26,11 +26,6 @@ struct SourceStatus: Codable, Hashable, Sendable {
         var subject: String
         /// When its build began or ended, as Unix time in seconds; nil if the clock wasn't set.
         var time: UInt64?
-
-        /// Creates a commit.
-        init(id: String, subject: String, time: UInt64? = nil) {
-            (self.id, self.subject, self.time) = (id, subject, time)
-        }
     }
 
     /// Another branch, and its draft.
@@ -43,11 +38,6 @@ struct SourceStatus: Codable, Hashable, Sendable {
         var commit: String
         /// The ID of its draft; nil if it has none.
         var release: String?
-
-        /// Creates a preview.
-        init(branch: String, state: State, commit: String, release: String?) {
-            (self.branch, self.state, self.commit, self.release) = (branch, state, commit, release)
-        }
     }
 
     /// The source's name.
@@ -82,9 +72,6 @@ struct SourceStatus: Codable, Hashable, Sendable {
     var previews: [Preview]?
     /// The ``SourceReply/request`` of the last `deploy` that has ended.
     var finishedRequest: UInt64?
-
-    /// Creates the status of a source of which nothing has been built.
-    init(name: String, address: String) { (self.name, self.address) = (name, address) }
 
     /// Returns the path of a source's webhook.
     static func webhookPath(of name: String) -> String { "/.bramble/hook/\(name)" }

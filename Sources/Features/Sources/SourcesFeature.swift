@@ -34,7 +34,7 @@ package enum SourcesFeature: Feature {
     }
 
     package static func statusLines(of report: StatusReport, terminal: TerminalInfo) -> [String]? {
-        report[.sources].map { SourceTable($0, terminal: terminal).lines }
+        report[.sources].map { SourceTable(sources: $0, terminal: terminal).lines }
     }
 
     package static func outsideServers(in configuration: Configuration) -> [String] {

@@ -79,15 +79,6 @@ struct UpdateStatus: Codable, Hashable, Sendable {
         var percent: Int?
         /// Why it waits or has failed, in full sentences.
         var detail: String?
-
-        /// Creates an entry.
-        init(
-            id: String, name: String, phase: Phase, version: String? = nil, other: String? = nil, percent: Int? = nil,
-            detail: String? = nil
-        ) {
-            (self.id, self.name, self.phase, self.version) = (id, name, phase, version)
-            (self.other, self.percent, self.detail) = (other, percent, detail)
-        }
     }
 
     /// The progress of a download.
@@ -96,9 +87,6 @@ struct UpdateStatus: Codable, Hashable, Sendable {
         var bytes: UInt64
         /// The bundle's size; nil if the server doesn't say.
         var total: UInt64?
-
-        /// Creates the progress.
-        init(bytes: UInt64, total: UInt64?) { (self.bytes, self.total) = (bytes, total) }
     }
 
     /// A version that no node installs.
@@ -107,9 +95,6 @@ struct UpdateStatus: Codable, Hashable, Sendable {
         var version: String
         /// Why it is blocked, in full sentences.
         var reason: String
-
-        /// Creates an entry.
-        init(version: String, reason: String) { (self.version, self.reason) = (version, reason) }
     }
 
     /// What the cluster is doing.

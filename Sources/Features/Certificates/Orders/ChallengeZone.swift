@@ -28,8 +28,6 @@ struct ProviderChallengeZone: ChallengeZone {
     /// How long to wait if no name server answers, as in networks that block port 53.
     private static let unverifiedDelay = Duration.seconds(60)
 
-    init(provider: any DNSProvider, isShared: Bool) { (self.provider, self.isShared) = (provider, isShared) }
-
     var hasSingleValue: Bool { provider.capabilities.txt == .singleValue }
 
     func recordName(for name: String) async throws(DNSProviderError) -> String {

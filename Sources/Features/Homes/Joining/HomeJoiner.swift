@@ -6,8 +6,8 @@ internal import Wire
 
 /// Executes `bramble home join` on the node where it was typed.
 struct HomeJoiner {
-    private let context: LinkContext
-    private let code: InvitationCode
+    let context: LinkContext
+    let code: InvitationCode
 
     /// No further round of attempts starts after this time. It covers a takeover in the other home.
     private static let retryPeriod = Duration.seconds(25)
@@ -15,8 +15,6 @@ struct HomeJoiner {
     private static let acceptTimeout = Duration.seconds(60)
     /// A single refusal may come from a node that doesn't have the invitation yet.
     private static let maxRefusals = 4
-
-    init(_ context: LinkContext, code: InvitationCode) { (self.context, self.code) = (context, code) }
 
     /// Returns when this home has stored its new identity.
     func join(addresses: [HomeAddress]) async throws(HomeProblem) {

@@ -102,7 +102,7 @@ struct HomeRequestHandler {
 
     private func join(_ code: InvitationCode, addresses: [HomeAddress]) async throws(HomeProblem) -> HomeRequest.Output
     {
-        try await HomeJoiner(context, code: code).join(addresses: addresses)
+        try await HomeJoiner(context: context, code: code).join(addresses: addresses)
         context.logger.notice("this home has joined \(code.inviterName) as \(code.name)")
         let key = RecordKey.link(to: HomeID(publicKey: code.inviterKey))
         let isUp = await waitUntil { context.view.node?.records[key]?.isReachable == true }

@@ -4,14 +4,12 @@ internal import Homes
 
 /// On the worker, ends invitations and joins when they expire, and dials the invited homes that can't dial this one.
 struct InvitationMonitor {
-    private let context: LinkContext
+    let context: LinkContext
 
     private static let expiryInterval = Duration.seconds(2)
     private static let dialInterval = Duration.seconds(5)
     /// Longer than `bramble home join` waits. It only passes if the command's node has stopped.
     private static let joinTimeout = Duration.seconds(90)
-
-    init(_ context: LinkContext) { self.context = context }
 
     /// Runs until the task is cancelled. It has no timer while there are no invitations.
     func run() async {

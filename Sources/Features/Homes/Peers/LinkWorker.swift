@@ -22,7 +22,7 @@ final class LinkWorker: Sendable {
         context.logger.info("this node now keeps the links to other homes")
         await withDiscardingTaskGroup { group in
             group.addTask { await self.keepPeers() }
-            group.addTask { await InvitationMonitor(self.context).run() }
+            group.addTask { await InvitationMonitor(context: self.context).run() }
             await listen(port: port)
         }
     }

@@ -45,7 +45,7 @@ struct MirrorCommand: ParsableCommand {
     }
 
     private static func text(of mirrors: [MirrorStatus]) -> String {
-        MirrorTable(mirrors, terminal: .detect(descriptor: STDOUT_FILENO)).text
+        MirrorTable(mirrors: mirrors, terminal: .detect(descriptor: STDOUT_FILENO)).text
     }
 
     struct Add: ParsableCommand {

@@ -4,13 +4,8 @@ internal import Settings
 
 /// Renders mirrors, for `bramble status` and `bramble mirror`.
 struct MirrorTable {
-    private let mirrors: [MirrorStatus]
-    private let terminal: TerminalInfo
-
-    /// Creates a table that fits `terminal`.
-    init(_ mirrors: [MirrorStatus], terminal: TerminalInfo) {
-        (self.mirrors, self.terminal) = (mirrors, terminal)
-    }
+    let mirrors: [MirrorStatus]
+    let terminal: TerminalInfo
 
     /// A row for each mirror.
     var lines: [String] {

@@ -10,11 +10,6 @@ struct MirrorFile: Hashable, Sendable {
     let version: UInt64
     /// Whether it leads visitors to other files: a page, a feed or a sitemap.
     let isPage: Bool
-
-    /// Creates a file.
-    init(key: String, position: Int, size: UInt64, version: UInt64, isPage: Bool) {
-        (self.key, self.position, self.size, self.version, self.isPage) = (key, position, size, version, isPage)
-    }
 }
 
 /// The steps that make a bucket equal to a release, in the order of the properties.

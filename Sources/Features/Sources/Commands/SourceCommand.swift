@@ -65,7 +65,7 @@ struct SourceCommand: ParsableCommand {
 
         func run() throws {
             try options.print(try options.daemon.client.requireStatus()[.sources] ?? []) {
-                SourceTable($0, terminal: .detect(descriptor: STDOUT_FILENO)).text
+                SourceTable(sources: $0, terminal: .detect(descriptor: STDOUT_FILENO)).text
             }
         }
     }

@@ -3,13 +3,8 @@ internal import Settings
 
 /// Renders the sources and their previews, for `bramble status` and `bramble source list`.
 struct SourceTable {
-    private let sources: [SourceStatus]
-    private let terminal: TerminalInfo
-
-    /// Creates a table that fits `terminal`.
-    init(_ sources: [SourceStatus], terminal: TerminalInfo) {
-        (self.sources, self.terminal) = (sources, terminal)
-    }
+    let sources: [SourceStatus]
+    let terminal: TerminalInfo
 
     /// The table's lines.
     var lines: [String] {

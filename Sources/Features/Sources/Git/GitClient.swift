@@ -20,11 +20,6 @@ struct GitClient: Sendable {
         var url = ""
         /// The path of an archive with the Hugo to use; nil for the installed one.
         var hugoArchive: String?
-
-        /// Creates a recipe.
-        init(command: String, folder: String, timeout: Duration) {
-            (self.command, self.folder, self.timeout) = (command, folder, timeout)
-        }
     }
 
     /// Stores host keys that were seen for the first time, by their names in `known_hosts`.
