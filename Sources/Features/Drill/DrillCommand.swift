@@ -29,10 +29,7 @@ struct DrillCommand: ParsableCommand {
     @Flag(name: .long, help: "Show the running or the latest drill, and start none.")
     var last = false
 
-    @Flag(name: .long, help: "Print the result as JSON, on one line.")
-    var json = false
-
-    @OptionGroup var options: DaemonOptions
+    @OptionGroup var options: SettingsOptions
 
     private static let timeout = Duration.seconds(20)
 
@@ -42,17 +39,17 @@ struct DrillCommand: ParsableCommand {
 
     func run() throws {
         if !last { SignalPipe.install(for: [SIGINT, SIGTERM]) }
-        let first = last ? DrillRequest.show : .start(plug: plug ?? (ConfirmationPrompt.isInteractive && !json))
-        var report = try drill(in: options.send(first, timeout: Self.timeout))
-        if report.isRunning, !last, !json {
+        let first = last ? DrillRequest.show : .start(plug: plug ?? (ConfirmationPrompt.isInteractive && !options.json))
+        var report = try drill(in: options.daemon.send(first, timeout: Self.timeout))
+        if report.isRunning, !last, !options.json {
             Output.writeDiagnostic("If you lose this connection, run `bramble drill --last` on any Pi.")
         }
-        let client = ControlClient(path: options.controlPath, timeout: Self.timeout)
+        let client = ControlClient(path: options.daemon.controlPath, timeout: Self.timeout)
         let watch = ProgressWatch(DrillRequest.show, on: client, maxWait: .milliseconds(250))
         var (lineCount, summary) = (0, "")
         while true {
             let text = DrillText(report)
-            if !json { text.lines.dropFirst(lineCount).forEach(Output.writeLine) }
+            if !options.json { text.lines.dropFirst(lineCount).forEach(Output.writeLine) }
             if report.isRunning, text.summary != summary, report.phase == .plug {
                 Output.writeDiagnostic(text.summary + (last ? "" : " Ctrl-C skips this."))
             }
@@ -60,10 +57,10 @@ struct DrillCommand: ParsableCommand {
             guard report.isRunning else { break }
             let isInterrupted = SignalPipe.wait(milliseconds: 0) != nil
             report = try drill(
-                in: isInterrupted ? options.send(DrillRequest.stop, timeout: Self.timeout) : watch.require())
+                in: isInterrupted ? options.daemon.send(DrillRequest.stop, timeout: Self.timeout) : watch.require())
         }
         let code: Int32 = report.hasFailed ? 1 : report.phase == .interrupted ? 3 : 0
-        if json {
+        if options.json {
             try Output.writeJSON(report, failure: code == 0 ? nil : summary)
         } else {
             Output.writeMessage(summary + (last || report.outage == nil ? "" : " You can put the plug back."))

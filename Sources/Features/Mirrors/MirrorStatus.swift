@@ -15,7 +15,7 @@ struct MirrorStatus: Codable, Hashable, Sendable {
     /// A number of files, and their size.
     struct Amount: Codable, Hashable, Sendable {
         /// The number of files.
-        var files: Int = 0
+        var files = 0
         /// Their size in bytes.
         var bytes: UInt64 = 0
     }

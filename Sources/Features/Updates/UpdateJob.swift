@@ -156,8 +156,7 @@ final class UpdateJob: Job {
         }
     }
 
-    private static let notStored = Refusal(
-        "This node couldn't store the request. Try again, or use another node.")
+    private static let notStored = Refusal("This node couldn't store the request. Try again, or use another node.")
 
     /// Writes the records of a command, and returns when this node's status shows them.
     private func command(_ make: (UpdateCommands) throws(UpdateRefusal) -> RecordChanges) async throws(Refusal) {

@@ -67,10 +67,7 @@ struct AppCommand: ParsableCommand {
         @Option(name: .long, help: .init("How long to wait, in seconds.", valueName: "seconds"))
         var timeout = 600
 
-        @Flag(name: .long, help: "Print the result as JSON, on one line.")
-        var json = false
-
-        @OptionGroup var options: DaemonOptions
+        @OptionGroup var options: SettingsOptions
 
         func validate() throws {
             _ = try AppCommand.pseudoHost(for: name)
@@ -81,7 +78,7 @@ struct AppCommand: ParsableCommand {
 
         func run() async throws {
             let host = try AppCommand.pseudoHost(for: name)
-            let client = RolloutMonitor.client(for: options)
+            let client = RolloutMonitor.client(for: options.daemon)
             let app = try RolloutMonitor.app(name, in: client.requireStatus())
             let (previousRelease, allApps) = (app.release, (try? client.status())?.apps ?? [])
             if let conflict = app.portConflict(among: allApps) {
@@ -98,7 +95,7 @@ struct AppCommand: ParsableCommand {
             do throws(PublishClient.Failure) {
                 // A short --timeout must not cancel the import.
                 let publisher = PublishClient(
-                    controlPath: options.controlPath, idleTimeout: .seconds(max(timeout, 600)))
+                    controlPath: options.daemon.controlPath, idleTimeout: .seconds(max(timeout, 600)))
                 report = try publisher.publish(package.folder, publishOptions) {
                     progressLine.show($0.text)
                 }
@@ -108,17 +105,16 @@ struct AppCommand: ParsableCommand {
                 throw error.report()
             }
             guard report.outcome.rejectionReason == nil, let release = report.outcome.release else {
-                if json { Output.writeLine(try JSONCoding.string(PublishReportJSON(report: report))) }
-                Output.writeDiagnostic("bramble: \(report.outcome.rejectionReason ?? "it wasn't published")")
-                throw ExitCode(1)
+                if options.json { Output.writeLine(try JSONCoding.string(PublishReportJSON(report: report))) }
+                throw Output.report(ValidationError(report.outcome.rejectionReason ?? "it wasn't published"))
             }
             if noWait {
-                return json
+                return options.json
                     ? Output.writeLine(try JSONCoding.string(report))
                     : Output.writeMessage("The nodes change to it one after the other.")
             }
             try RolloutMonitor(
-                name: name, previousRelease: previousRelease, timeout: timeout, json: json, client: client
+                name: name, previousRelease: previousRelease, timeout: timeout, json: options.json, client: client
             )
             .waitForRollout(String(release.prefix(8)))
         }
@@ -193,18 +189,15 @@ struct AppCommand: ParsableCommand {
         @Flag(name: .long, help: "Don't wait until the nodes run it.")
         var noWait = false
 
-        @Flag(name: .long, help: "Print the result as JSON, on one line.")
-        var json = false
-
-        @OptionGroup var options: DaemonOptions
+        @OptionGroup var options: SettingsOptions
 
         func run() throws {
-            let client = RolloutMonitor.client(for: options)
+            let client = RolloutMonitor.client(for: options.daemon)
             let previousRelease = try RolloutMonitor.app(name, in: client.requireStatus()).release
-            try options.execute(
-                ActivateRelease(release: release, site: AppCommand.pseudoHost(for: name)), json: json,
+            try options.daemon.execute(
+                ActivateRelease(release: release, site: AppCommand.pseudoHost(for: name)), json: options.json,
                 defaultMessage: "going back",
-                isQuiet: json && !noWait)
+                isQuiet: options.json && !noWait)
             if noWait { return }
             // Wait until the nodes have agreed on the release to run.
             let watch = ProgressWatch(GetStatus(), on: client, timeout: .seconds(20))
@@ -212,7 +205,7 @@ struct AppCommand: ParsableCommand {
                 let app = try RolloutMonitor.app(name, in: watch.requireStatus())
                 if let release = app.release, release != previousRelease {
                     let monitor = RolloutMonitor(
-                        name: name, previousRelease: previousRelease, timeout: 600, json: json, client: client)
+                        name: name, previousRelease: previousRelease, timeout: 600, json: options.json, client: client)
                     return try monitor.waitForRollout(release)
                 }
             }

@@ -64,7 +64,6 @@ struct RolloutMonitor {
         watch.line.clear()
         let failure = "not done after \(timeout) s. The nodes carry on; `bramble status` shows the progress."
         if json, let lastProgress { try Output.writeJSON(lastProgress, failure: failure) }
-        Output.writeDiagnostic("bramble: \(failure)")
-        throw ExitCode(3)
+        throw Output.report(ValidationError(failure), code: 3)
     }
 }

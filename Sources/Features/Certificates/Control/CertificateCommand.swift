@@ -104,10 +104,7 @@ struct CertificateCommand: ParsableCommand {
         @Option(name: .long, help: .init("How long to wait, in seconds.", valueName: "seconds"))
         var timeout = 300
 
-        @Flag(name: .long, help: "Print the result as JSON, on one line.")
-        var json = false
-
-        @OptionGroup var options: DaemonOptions
+        @OptionGroup var options: SettingsOptions
 
         func validate() throws {
             guard (1...86400).contains(timeout) else {
@@ -116,25 +113,24 @@ struct CertificateCommand: ParsableCommand {
         }
 
         func run() throws {
-            var report = try options.send(RenewCertificate())
-            if !json { Output.writeMessage("The nodes are asking for a new certificate.") }
-            if noWait { return json ? try CertificateCommand.print(report, json: true) : () }
-            let watch = ProgressWatch(GetCertificate(), on: options.client, timeout: .seconds(timeout))
+            var report = try options.daemon.send(RenewCertificate())
+            if !options.json { Output.writeMessage("The nodes are asking for a new certificate.") }
+            if noWait { return options.json ? try CertificateCommand.print(report, json: true) : () }
+            let watch = ProgressWatch(GetCertificate(), on: options.daemon.client, timeout: .seconds(timeout))
             while report.isRenewing, !watch.isOverdue { report = try watch.require() }
             guard report.isRenewing || report.lastError != nil else {
-                return try CertificateCommand.print(report, json: json)
+                return try CertificateCommand.print(report, json: options.json)
             }
             let failure =
                 report.isRenewing
                 ? "not done after \(timeout) s. The nodes carry on; `bramble certificate` shows the result."
                 : "not all names have a new certificate. `bramble status` says what you can do."
-            if json {
+            if options.json {
                 try Output.writeJSON(report, failure: failure)
             } else {
                 try CertificateCommand.print(report, json: false)
             }
-            Output.writeDiagnostic("bramble: \(failure)")
-            throw ExitCode(report.isRenewing ? 3 : 1)
+            throw Output.report(ValidationError(failure), code: report.isRenewing ? 3 : 1)
         }
     }
 }
