@@ -25,7 +25,7 @@ final class ConditionMonitor: Service {
         }
         let hasPeers = node.members.count { $0.state.isPresent } > 1
         for message in updateGossip({ $0.update(collector.list, hasPeers: hasPeers, at: now) }) {
-            mailbox.post(.telemetry(message.datagram, to: nil))
+            mailbox.post(.updateNode { [bytes = message.datagram] node, _ in node.sendTelemetry(bytes, to: nil) })
         }
     }
 

@@ -19,7 +19,9 @@ extension JobContext: ConnectorHosting {
         daemonState.update { $0.trustedClients.connectorHosts = addresses }
     }
 
-    func broadcast(_ message: ConnectorMessage) { mailbox.post(.connectors(message)) }
+    func broadcast(_ message: ConnectorMessage) {
+        mailbox.post(.updateNode { node, _ in node.reportConnectors(message) })
+    }
 }
 
 extension DaemonState {

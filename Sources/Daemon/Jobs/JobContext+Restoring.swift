@@ -20,7 +20,9 @@ extension JobContext: RestoreAccess {
         mailbox.post(.updateSite(change))
     }
 
-    func adoptLeaseIdentity(_ identity: LANIdentity) { mailbox.post(.adoptLeaseIdentity(identity)) }
+    func adoptLeaseIdentity(_ identity: LANIdentity) {
+        mailbox.post(.updateNode { $0.adoptLeaseIdentity(identity, at: $1) })
+    }
 
     func giveUpLostRecords() async -> Bool { await daemonState.recovery?.giveUp() != false }
 

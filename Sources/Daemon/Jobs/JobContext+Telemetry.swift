@@ -11,7 +11,9 @@ extension JobContext: TelemetryAccess {
     var areLightsDark: Bool { daemonState.snapshot.quietHours.status == .dark }
     var minFreeBytes: UInt64 { StoreProbe.minFreeBytes }
 
-    func send(_ datagram: [UInt8], to peers: [NodeID]?) { mailbox.post(.telemetry(datagram, to: peers)) }
+    func send(_ datagram: [UInt8], to peers: [NodeID]?) {
+        mailbox.post(.updateNode { node, _ in node.sendTelemetry(datagram, to: peers) })
+    }
 
     func loadEventLog(limit: Int) -> [UInt8] { files.loadEvents(limit: limit) }
 

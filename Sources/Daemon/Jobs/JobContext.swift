@@ -73,7 +73,7 @@ extension JobContext: MachineAccess {
         mailbox.post(.button(gesture, isClusterUpdating: isClusterUpdating, switchOff: switchOff))
     }
 
-    func reportFailedPowerOff(_ reason: String) { mailbox.post(.powerOffFailed(reason)) }
+    func reportFailedPowerOff(_ reason: String) { mailbox.post(.updateNode { $0.powerOffFailed(reason, at: $1) }) }
 }
 
 extension JobContext: DataFolder {

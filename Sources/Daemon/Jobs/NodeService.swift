@@ -45,7 +45,7 @@ struct NodeService: ServiceAccess {
         return Dictionary(entries) { first, _ in first }
     }
 
-    func handOver(_ ip: IPAddress, to node: NodeID) { mailbox.post(.resign(ip, to: node)) }
+    func handOver(_ ip: IPAddress, to node: NodeID) { mailbox.post(.updateNode { $0.resign(ip, to: node, at: $1) }) }
 
     func reportFault(_ message: String, to logger: Logger) { daemonState.reportFault(message, to: logger) }
 
@@ -53,5 +53,5 @@ struct NodeService: ServiceAccess {
 
     func setDrained(_ isDrained: Bool) { mailbox.post(.setDrainedForUpdate(isDrained)) }
 
-    func setUpdating(_ isUpdating: Bool) { mailbox.post(.setUpdating(isUpdating)) }
+    func setUpdating(_ isUpdating: Bool) { mailbox.post(.updateNode { $0.setUpdating(isUpdating, at: $1) }) }
 }

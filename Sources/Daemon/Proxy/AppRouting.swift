@@ -37,14 +37,14 @@ struct AppRouting: AppHosting {
     func recheck(_ app: String) { recheckQueue.continuation.yield(app) }
 
     func report(health: [UpstreamReport]) {
-        mailbox.post(.appReports(health))
+        mailbox.post(.updateNode { $0.reportApps(health, at: $1) })
         // This wakes the dashboard's status stream.
         daemonState.updateCount.update { $0 &+= 1 }
     }
 
-    func report(programs: [ProgramReport]) { mailbox.post(.programReports(programs)) }
+    func report(programs: [ProgramReport]) { mailbox.post(.updateNode { $0.reportPrograms(programs, at: $1) }) }
 
-    func report(traffic: [UpstreamTraffic]) { mailbox.post(.trafficReports(traffic)) }
+    func report(traffic: [UpstreamTraffic]) { mailbox.post(.updateNode { node, _ in node.reportTraffic(traffic) }) }
 
     func report(services: [Configuration.Service], localPorts: [UInt16]) {
         mailbox.post(.services(services, localPorts: localPorts))

@@ -40,7 +40,7 @@ struct ReleasePortMonitor: Service {
             wereAllClosed = areAllClosed
             let names = members.filter { closed.contains($0.address) }.map(\.name).sorted(by: NameOrder.isBefore)
             daemonState.update { $0.unreachablePeers = names }
-            mailbox.post(.setReleasesUnreachable(areAllClosed))
+            mailbox.post(.updateNode { $0.setReleaseSourcesUnreachable(areAllClosed, at: $1) })
         }
     }
 

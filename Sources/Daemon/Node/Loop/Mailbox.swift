@@ -40,8 +40,6 @@ final class Mailbox: Sendable {
         case sharePlanApplied(SharePlan?)
         /// The clients of the open connections to each shared address, while they are being counted; nil if unknown.
         case sharedConnections([IPAddress: [SocketAddress]]?)
-        /// This node's long-lived client connections have changed.
-        case connectionPages([ConnectionPage])
         /// The kernel has added a floating address for which the node wanted confirmation.
         case claimConfirmed(AddressBinding)
         /// A floating address couldn't be added, for this reason. The interface is nil if no network contains the
@@ -51,6 +49,8 @@ final class Mailbox: Sendable {
         case interfacesListed(Result<InterfaceSnapshot, SystemError>)
         /// The result of opening the DHCP socket.
         case dhcpSocketOpened(Result<DHCPSocket, SystemError>)
+        /// An event or command that concerns only the state machine.
+        case updateNode(@Sendable (inout Node, Instant) -> [Action])
         /// An event or command to apply to the site replication state.
         case updateSite(@Sendable (inout SiteReplication, Instant) -> [SiteReplication.Action])
         /// An event or a change to apply to the settings replica.
@@ -61,32 +61,10 @@ final class Mailbox: Sendable {
         case updateRecords(@Sendable (inout RecordReplica) -> Void)
         /// A request to report which nodes have stored the current records; see `ConfirmationQueue`.
         case confirmStorage(awaitsActivation: Bool, @Sendable (StorageReceipt) -> Void)
-        /// The DHCP identity of a restored cluster.
-        case adoptLeaseIdentity(LANIdentity)
-        /// The new fingerprint of the password-protected pages; nil if there are none.
-        case setPrivatePagesFingerprint(UInt32?)
-        /// The state of this node's app instances.
-        case appReports([UpstreamReport])
-        /// The app programs that this node runs.
-        case programReports([ProgramReport])
-        /// The state of this node's tunnel connectors.
-        case connectors(ConnectorMessage)
-        /// A datagram about vitals, traffic, events or conditions, for these peers, or for all.
-        case telemetry([UInt8], to: [NodeID]?)
-        /// The last hour's traffic from this node to the apps' upstreams.
-        case trafficReports([UpstreamTraffic])
-        /// Whether this node can't download releases from any other node.
-        case setReleasesUnreachable(Bool)
         /// Whether an update of the system needs this node out of service.
         case setDrainedForUpdate(Bool)
         /// A person has used the button.
         case button(ButtonGestures.Gesture, isClusterUpdating: Bool, switchOff: @Sendable () -> Void)
-        /// The machine can't be switched off after a hold of the button, for this reason.
-        case powerOffFailed(String)
-        /// Whether the lights should say that this node is being updated.
-        case setUpdating(Bool)
-        /// A drill wants a floating address on this member.
-        case resign(IPAddress, to: NodeID)
         /// The handler of an operation that runs on the node thread.
         case command(@Sendable (NodeCommands) -> Void)
         /// Resign, leave the cluster and exit.
@@ -140,7 +118,9 @@ final class Mailbox: Sendable {
 extension Mailbox: SettingsSubscriber {
     var subscriptions: [SettingsSubscription] {
         [
-            SettingsSubscription(to: \.privatePagesFingerprint) { self.post(.setPrivatePagesFingerprint($0)) },
+            SettingsSubscription(to: \.privatePagesFingerprint) { fingerprint in
+                self.post(.updateNode { $0.setPrivatePagesFingerprint(fingerprint, at: $1) })
+            },
             SettingsSubscription(to: \.self) { self.post(.setConfiguration($0)) },
         ]
     }

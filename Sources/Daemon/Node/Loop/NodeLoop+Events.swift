@@ -30,7 +30,6 @@ extension NodeLoop {
         case .services(let services, let localPorts):
             sharing.updateServices(services, localPorts: localPorts, at: now)
             connections.setServicePorts(localPorts)
-        case .connectionPages(let pages): driver.perform(driver.node.reportConnections(pages, at: now))
         case .sharingSupportChecked(let problem): sharing.handleSupportCheck(problem, at: now)
         case .sharePlanApplied(let plan):
             driver.perform(driver.node.didApplySharePlan(plan, at: now))
@@ -46,6 +45,7 @@ extension NodeLoop {
             if addresses.handleClaimFailed(ip, on: interface, problem, at: now) { health.update(at: now) }
         case .interfacesListed(let result): handleInterfaceListing(result, at: now)
         case .dhcpSocketOpened(let result): dhcp.handleSocketOpened(result, at: now)
+        case .updateNode(let change): driver.perform(change(&driver.node, now))
         case .updateSite(let change): driver.perform(driver.node.updateSite(at: now) { change(&$0, now) })
         case .updateSettings(let change):
             // A completed commit may let the node serve, so it must first know whether the new port is bound.
@@ -56,16 +56,6 @@ extension NodeLoop {
         case .updateRecords(let change): driver.perform(driver.node.updateRecords(at: now, change))
         case .confirmStorage(let awaitsActivation, let completion):
             confirmations.add(at: now, awaitsActivation: awaitsActivation, completion)
-        case .adoptLeaseIdentity(let identity): driver.perform(driver.node.adoptLeaseIdentity(identity, at: now))
-        case .setPrivatePagesFingerprint(let fingerprint):
-            driver.perform(driver.node.setPrivatePagesFingerprint(fingerprint, at: now))
-        case .appReports(let reports): driver.perform(driver.node.reportApps(reports, at: now))
-        case .programReports(let programs): driver.perform(driver.node.reportPrograms(programs, at: now))
-        case .connectors(let message): driver.perform(driver.node.reportConnectors(message))
-        case .telemetry(let message, let peers): driver.perform(driver.node.sendTelemetry(message, to: peers))
-        case .trafficReports(let traffic): driver.perform(driver.node.reportTraffic(traffic))
-        case .setReleasesUnreachable(let areUnreachable):
-            driver.perform(driver.node.setReleaseSourcesUnreachable(areUnreachable, at: now))
         case .setDrainedForUpdate(let isDrained):
             drain.setDrainedForUpdate(isDrained, at: now)
             publishState(at: now)
@@ -73,9 +63,6 @@ extension NodeLoop {
             let (actions, switchesOff) = driver.node.handleButton(gesture, isClusterUpdating: isUpdating, at: now)
             driver.perform(actions)
             if switchesOff { switchOff() }
-        case .powerOffFailed(let reason): driver.perform(driver.node.powerOffFailed(reason, at: now))
-        case .resign(let ip, let target): driver.perform(driver.node.resign(ip, to: target, at: now))
-        case .setUpdating(let isUpdating): driver.perform(driver.node.setUpdating(isUpdating, at: now))
         case .command(let handler):
             handler(NodeCommands(driver: driver, daemonState: setup.daemonState) { [self] in lights.isAvailable })
         case .stop: drain.stop(lingeringUntil: handover.lastDeadline, at: now)

@@ -97,7 +97,10 @@ private final class ConnectionWorker {
     private func scan(_ requests: ConnectionWatcher.Requests) {
         let start = MonotonicClock.threadTime()
         let lasting = tracker.update(open: openConnections(requests))
-        if lasting != reported { mailbox.post(.connectionPages(ConnectionPage.pages(of: lasting))) }
+        if lasting != reported {
+            let pages = ConnectionPage.pages(of: lasting)
+            mailbox.post(.updateNode { $0.reportConnections(pages, at: $1) })
+        }
         reported = lasting
         let pause = min((MonotonicClock.threadTime() - start) * Self.minPauseFactor, Self.maxScanInterval)
         nextScanAt = MonotonicClock.now().advanced(by: max(Self.scanInterval, pause))
