@@ -95,6 +95,6 @@ struct LocalConditions {
     }
 
     private func own(_ code: Condition.Code, _ messages: [String]) -> [Condition] {
-        messages.map { node.condition(code, $0).with(\.details, StatusBuilder.withPeriod($0)) }
+        messages.map { node.condition(code, $0).with(\.details, $0.escapedWithPeriod) }
     }
 }

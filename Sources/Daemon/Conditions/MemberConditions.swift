@@ -36,7 +36,7 @@ struct MemberConditions {
         let presentCount = known.count { $0.state.isPresent }
         return known.filter { !hasBeenAdmittedElsewhere($0) }.flatMap { member in
             let diagnosis = node.problems.filter { $0.problem.node == member.id }.map {
-                StatusBuilder.sentence($0.text)
+                $0.text.asSentence
             }
             return member.conditions(presentCount: presentCount, diagnosis: diagnosis).map {
                 $0.with(\.isExpected, $0.code == .nodeGone && has(member.id, [.updating]))
@@ -67,7 +67,7 @@ struct MemberConditions {
 
     /// Returns the condition for a problem that isn't about an absent member.
     private func network(_ report: NodeSnapshot.ProblemReport) -> Condition? {
-        let message = StatusBuilder.sentence(report.text)
+        let message = report.text.asSentence
         switch report.problem {
         case .isolated: return node.condition(.isolated, message)
         case .duplicateIdentity: return Condition(.duplicateCard, message: message)

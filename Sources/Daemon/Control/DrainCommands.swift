@@ -7,14 +7,9 @@ internal import VRRP
 internal import Wire
 
 /// The commands that drain or resume a node, or make it resign its addresses.
-struct DrainCommands {
-    let driver: NodeDriver
-    let jobs: [any Job]
-    /// Whether `[floating] preempt` is on.
-    let preempts: Bool
-
+extension NodeCommands {
     /// Drains or resumes the node called `name`, or this node if that is nil.
-    func setDraining(_ draining: Bool, _ name: String?, at now: Instant) throws -> ControlReply {
+    func setDraining(_ draining: Bool, _ name: String?) throws -> ControlReply {
         let members = driver.node.snapshot.knownMembers
         let id = try name.map { try NodeLookup.find($0, among: members.map(NodeLookup.Candidate.init)) }
         let target = id.flatMap(NodeID.init) ?? driver.node.session.node
@@ -42,7 +37,8 @@ struct DrainCommands {
             ? "\(displayName) is already \(draining ? "out of service" : "in service"); nothing was changed"
             : draining ? drainStartedMessage(displayName, target, members) : "\(displayName) is going back into service"
         var reply = ControlReply.success(
-            draining ? jobs.addingCardWarning(for: target, at: driver.node.snapshot, to: text) : text)
+            draining
+                ? daemonState.snapshot.jobs.addingCardWarning(for: target, at: driver.node.snapshot, to: text) : text)
         reply.node = "\(target)"
         return reply
     }
@@ -62,7 +58,7 @@ struct DrainCommands {
     }
 
     /// Hands one floating address, or all if `address` is nil, to other nodes. This node stays in service.
-    func resign(_ address: String?, at now: Instant) -> ControlReply {
+    func resign(_ address: String?) -> ControlReply {
         let ip = address.flatMap(IPAddress.init)
         if let address, ip == nil {
             return .failure("\(TerminalText.escape(address)) isn't an IP address; nothing was changed")
@@ -101,7 +97,7 @@ struct DrainCommands {
     /// Returns an error message if this node would take the addresses straight back, because preemption is on and it
     /// has the highest priority.
     private func preemptionRejection(_ toResign: [IPAddress], among successors: [Member]) -> String? {
-        guard preempts else { return nil }
+        guard driver.configuration.floating.preempt else { return nil }
         let highestOtherPriority = successors.map(\.info.priority).max() ?? 0
         let kept = driver.node.snapshot.floatingAddresses.filter {
             toResign.contains($0.address.ip) && $0.priority > highestOtherPriority

@@ -6,12 +6,9 @@ internal import Settings
 internal import Wire
 
 /// `bramble forget`: removing members that won't come back.
-struct ForgetCommand {
-    let driver: NodeDriver
-    let jobs: [any Job]
-
+extension NodeCommands {
     /// Removes a dead or departed member from the member list on every node.
-    func forget(_ name: String, at now: Instant) throws -> ControlReply {
+    func forget(_ name: String) throws -> ControlReply {
         let members = driver.node.snapshot.members
         // These peers aren't listed as members, but `bramble key drop` may ask the user to forget them.
         let unseen = driver.node.unseenPeers.map(NodeLookup.Candidate.init)
@@ -32,7 +29,8 @@ struct ForgetCommand {
         let text =
             "\(displayName) is forgotten. The other nodes hear of it in a moment. If it ever comes back, it becomes a "
             + "member again"
-        var reply = ControlReply.success(jobs.addingCardWarning(for: id, at: driver.node.snapshot, to: text))
+        var reply = ControlReply.success(
+            daemonState.snapshot.jobs.addingCardWarning(for: id, at: driver.node.snapshot, to: text))
         reply.node = foundID
         return reply
     }

@@ -6,22 +6,11 @@ internal import Settings
 internal import Wire
 
 /// The commands for the sites of virtual hosts.
-struct HostCommands {
-    let driver: NodeDriver
-
-    private var reach: ChangeReach { ChangeReach(driver.node.snapshot) }
-
-    /// Makes the named release or draft of a host's site live on all nodes, as soon as they have it. A nil `name`
-    /// selects the previous release.
-    func makeLive(_ name: String?, of host: HostName, at now: Instant) -> ControlReply {
+extension NodeCommands {
+    /// Makes a release or draft of a host's site live on all nodes, as soon as they have it.
+    func makeLive(_ target: PublishedRelease, of host: HostName) -> ControlReply {
         let site = driver.node.snapshot.site
-        guard let list = site.hosts.first(where: { $0.site == host }) else { return Self.unknownHostReply(host) }
-        let target: PublishedRelease
-        switch ReleaseLookup.find(name, in: site, of: host) {
-        case .found(let release): target = release
-        case .failed(let reason): return .failure(reason)
-        }
-        guard target.edition.release != list.current?.edition.release else {
+        guard target.edition.release != site.currentEdition(of: host)?.release else {
             return .failure(
                 "release \(target.edition) of \(AppSite.displayName(host)) is live already; nothing was changed")
         }
@@ -39,7 +28,7 @@ struct HostCommands {
 
     /// Removes a host's own site, so that the host serves the main site again. If `host` stands for an app, removes
     /// the app's program instead.
-    func removeSite(of host: HostName, at now: Instant) -> ControlReply {
+    func removeSite(of host: HostName) -> ControlReply {
         var isRemoved = false
         driver.perform(
             driver.node.updateSite(at: now) { replication in
@@ -58,7 +47,7 @@ struct HostCommands {
             : Self.unknownHostReply(host)
     }
 
-    private static func unknownHostReply(_ host: HostName) -> ControlReply {
+    static func unknownHostReply(_ host: HostName) -> ControlReply {
         if let app = AppSite.app(of: host) {
             return .failure(
                 "nobody has published a program for \(app). `bramble app publish \(app) FOLDER` publishes one")

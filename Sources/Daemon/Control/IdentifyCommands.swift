@@ -6,13 +6,9 @@ internal import Settings
 internal import Wire
 
 /// `bramble identify`: finding a physical node by blinking its lights.
-struct IdentifyCommands {
-    let driver: NodeDriver
-    /// Whether the settings disable this node's lights.
-    let areLightsOff: Bool
-
+extension NodeCommands {
     /// Makes this node or another blink its lights; 0 seconds stops the blinking.
-    func identify(_ name: String, seconds: UInt16?, hasLights: () -> Bool, at now: Instant) throws -> ControlReply {
+    func identify(_ name: String, seconds: UInt16?) throws -> ControlReply {
         let seconds = seconds ?? IdentifyRequest.defaultSeconds
         let members = driver.node.snapshot.members
         let id = NodeID(try NodeLookup.find(name, among: members.map(NodeLookup.Candidate.init)))
@@ -32,7 +28,7 @@ struct IdentifyCommands {
         var reply = ControlReply.success(
             requestID == nil
                 ? IdentifyMessages.done(
-                    displayName, seconds, hasLights: hasLights(), isOff: areLightsOff)
+                    displayName, seconds, hasLights: hasLights(), isOff: driver.configuration.lights.output == .off)
                 : IdentifyMessages.pending(displayName))
         reply.node = "\(id)"
         reply.pending = requestID

@@ -5,13 +5,9 @@ internal import Settings
 internal import Wire
 
 /// The commands that rotate and drop cluster keys.
-struct KeyCommands {
-    let driver: NodeDriver
-
-    private var reach: ChangeReach { ChangeReach(driver.node.snapshot) }
-
+extension NodeCommands {
     /// Starts a key rotation.
-    func rotateKey(at now: Instant) -> ControlReply {
+    func rotateKey() -> ControlReply {
         let key = ClusterKey.generate()
         do throws(KeyRotationError) {
             driver.perform(try driver.node.rotateKey(to: key, at: now))
@@ -24,7 +20,7 @@ struct KeyCommands {
     }
 
     /// Drops every key but the newest.
-    func dropKey(force: Bool, at now: Instant) -> ControlReply {
+    func dropKey(force: Bool) -> ControlReply {
         let ring = driver.node.keyRing
         let membersWithoutKey = driver.node.snapshot.membersLackingKey
         do throws(KeyRotationError) {

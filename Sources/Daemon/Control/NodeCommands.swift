@@ -23,32 +23,28 @@ struct NodeCommands {
             node.driver.publishState(at: node.now)
             return .success()
         },
-        .onNodeThread(IdentifyNode.self) {
-            try $0.identify.identify($1.node, seconds: $1.seconds, hasLights: $0.hasLights, at: $0.now)
-        },
-        .onNodeThread(GetIdentifyResult.self) { $0.identify.identifyResult($1.number) },
-        .onNodeThread(DrainNode.self) { try $0.drains.setDraining(true, $1.node, at: $0.now) },
-        .onNodeThread(ResumeNode.self) { try $0.drains.setDraining(false, $1.node, at: $0.now) },
-        .onNodeThread(ResignAddress.self) { $0.drains.resign($1.address, at: $0.now) },
-        .onNodeThread(ForgetNode.self) {
-            try ForgetCommand(driver: $0.driver, jobs: $0.daemonState.snapshot.jobs).forget($1.node, at: $0.now)
-        },
+        .onNodeThread(IdentifyNode.self) { try $0.identify($1.node, seconds: $1.seconds) },
+        .onNodeThread(GetIdentifyResult.self) { $0.identifyResult($1.number) },
+        .onNodeThread(DrainNode.self) { try $0.setDraining(true, $1.node) },
+        .onNodeThread(ResumeNode.self) { try $0.setDraining(false, $1.node) },
+        .onNodeThread(ResignAddress.self) { $0.resign($1.address) },
+        .onNodeThread(ForgetNode.self) { try $0.forget($1.node) },
     ]
 
     private static let keys: [OperationRoute] = [
-        .onNodeThread(RotateKey.self) { node, _ in KeyCommands(driver: node.driver).rotateKey(at: node.now) },
-        .onNodeThread(DropKeys.self) { KeyCommands(driver: $0.driver).dropKey(force: $1.force == true, at: $0.now) },
-        .onNodeThread(AdmitNode.self) { PairingCommands(driver: $0.driver).admit($1.fingerprint, at: $0.now) },
-        .onNodeThread(ChangePairing.self) { PairingCommands(driver: $0.driver).pair($1, at: $0.now) },
+        .onNodeThread(RotateKey.self) { node, _ in node.rotateKey() },
+        .onNodeThread(DropKeys.self) { $0.dropKey(force: $1.force == true) },
+        .onNodeThread(AdmitNode.self) { $0.admit($1.fingerprint) },
+        .onNodeThread(ChangePairing.self) { $0.pair($1) },
     ]
 
     private static let releases: [OperationRoute] = [
-        .onNodeThread(ActivateRelease.self) { $0.releases.rollBack($1.release, of: $1.site, at: $0.now) },
-        .onNodeThread(RemoveRelease.self) { $0.releases.removeRelease($1.release, of: $1.site, at: $0.now) },
+        .onNodeThread(ActivateRelease.self) { try $0.rollBack($1.release, of: $1.site) },
+        .onNodeThread(RemoveRelease.self) { try $0.removeRelease($1.release, of: $1.site) },
         .onNodeThread(GetDraftURL.self) {
-            $0.releases.draftURL($1.release, of: $1.site, base: SiteURL.make($0.daemonState.snapshot))
+            try $0.draftURL($1.release, of: $1.site, base: SiteURL.make($0.daemonState.snapshot))
         },
-        .onNodeThread(RemoveSite.self) { HostCommands(driver: $0.driver).removeSite(of: $1.site, at: $0.now) },
+        .onNodeThread(RemoveSite.self) { $0.removeSite(of: $1.site) },
     ]
 
     private static let credentials: [OperationRoute] = [
@@ -77,14 +73,7 @@ struct NodeCommands {
         },
     ]
 
-    private var drains: DrainCommands {
-        .init(driver: driver, jobs: daemonState.snapshot.jobs, preempts: driver.configuration.floating.preempt)
-    }
-    private var releases: ReleaseCommands { .init(driver: driver) }
-
-    private var identify: IdentifyCommands {
-        .init(driver: driver, areLightsOff: driver.configuration.lights.output == .off)
-    }
+    var reach: ChangeReach { ChangeReach(driver.node.snapshot) }
 
     /// Runs a command that changes shared records.
     private func updateRecords(_ command: (inout RecordReplica) -> ControlReply) -> ControlReply {

@@ -5,11 +5,9 @@ internal import Settings
 internal import Wire
 
 /// The commands for pairing, by which a node that lacks the cluster key obtains it.
-struct PairingCommands {
-    let driver: NodeDriver
-
+extension NodeCommands {
     /// Admits the node with this fingerprint to the cluster.
-    func admit(_ fingerprint: String, at now: Instant) -> ControlReply {
+    func admit(_ fingerprint: String) -> ControlReply {
         do throws(PairingError) {
             let (other, actions) = try driver.node.admit(fingerprint, at: now)
             driver.perform(actions)
@@ -30,7 +28,7 @@ struct PairingCommands {
     }
 
     /// Opens or closes pairing, or asks to join another cluster.
-    func pair(_ request: ChangePairing, at now: Instant) -> ControlReply {
+    func pair(_ request: ChangePairing) -> ControlReply {
         do throws(PairingError) {
             switch request.action {
             case .open:

@@ -8,35 +8,25 @@ internal import Settings
 internal import Wire
 
 /// The commands that roll back, remove or preview releases.
-struct ReleaseCommands {
-    let driver: NodeDriver
-
-    private var reach: ChangeReach { ChangeReach(driver.node.snapshot) }
-
+extension NodeCommands {
     /// Rolls back to an earlier release on all nodes. A nil `name` selects the previous one, a nil `host` the main
     /// site.
-    func rollBack(_ name: String?, of host: HostName?, at now: Instant) -> ControlReply {
+    func rollBack(_ name: String?, of host: HostName?) throws -> ControlReply {
         let node = driver.node.snapshot
         if let reason = node.lossRefusal { return .failure(reason) }
-        var closed: ClosedRelease?
-        if case .found(let target) = ReleaseLookup.find(name, in: node.site, of: host) {
-            closed = ClosedRelease.find(target.edition.release, of: host, in: node.settings.values)
-        }
+        if let host, !node.site.hosts.contains(where: { $0.site == host }) { return Self.unknownHostReply(host) }
+        let target = try ReleaseLookup.find(name, in: node.site, of: host)
+        let closed = ClosedRelease.find(target.edition.release, of: host, in: node.settings.values)
         if let reason = closed?.refusal(at: node) { return .failure(reason) }
-        var reply = host.map { HostCommands(driver: driver).makeLive(name, of: $0, at: now) } ?? makeLive(name, at: now)
+        var reply = host.map { makeLive(target, of: $0) } ?? makeLive(target)
         if let closed, reply.ok {
-            reply.message = reply.message.map { "\(StatusBuilder.withPeriod($0)) \(closed.note)" }
+            reply.message = reply.message.map { "\($0.escapedWithPeriod) \(closed.note)" }
         }
         return reply
     }
 
-    private func makeLive(_ name: String?, at now: Instant) -> ControlReply {
+    private func makeLive(_ target: PublishedRelease) -> ControlReply {
         let site = driver.node.snapshot.site
-        let target: PublishedRelease
-        switch ReleaseLookup.find(name, in: site) {
-        case .found(let release): target = release
-        case .failed(let reason): return .failure(reason)
-        }
         guard target.edition.release != site.current?.release || site.isChanging else {
             return .failure("release \(target.edition) is live already; nothing was changed")
         }
@@ -60,13 +50,9 @@ struct ReleaseCommands {
     }
 
     /// Removes a release from all nodes, along with the files that no other release uses.
-    func removeRelease(_ name: String, of host: HostName?, at now: Instant) -> ControlReply {
-        let release: PublishedRelease
+    func removeRelease(_ name: String, of host: HostName?) throws -> ControlReply {
         let site = driver.node.snapshot.site
-        switch ReleaseLookup.find(name, in: site, of: host) {
-        case .found(let found): release = found
-        case .failed(let reason): return .failure(reason)
-        }
+        let release = try ReleaseLookup.find(name, in: site, of: host)
         var isRemoved = false
         driver.perform(
             driver.node.updateSite(at: now) { replication in
@@ -85,15 +71,12 @@ struct ReleaseCommands {
     }
 
     /// Returns the URL of a draft's preview, below the site's URL `base`.
-    func draftURL(_ name: String, of host: HostName?, base: String) -> ControlReply {
-        switch ReleaseLookup.find(name, in: driver.node.snapshot.site, of: host) {
-        case .failed(let reason): return .failure(reason)
-        case .found(let release):
-            guard let key = release.draftKey else {
-                return .failure("release \(release.edition) isn't a draft, so it has no preview")
-            }
-            return .success("\(base)/.bramble/draft/\(key)")
+    func draftURL(_ name: String, of host: HostName?, base: String) throws -> ControlReply {
+        let release = try ReleaseLookup.find(name, in: driver.node.snapshot.site, of: host)
+        guard let key = release.draftKey else {
+            return .failure("release \(release.edition) isn't a draft, so it has no preview")
         }
+        return .success("\(base)/.bramble/draft/\(key)")
     }
 
     /// Names a release at the start of a reply. After a rollback, one release has several numbers.

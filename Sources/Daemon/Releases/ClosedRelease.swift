@@ -84,9 +84,8 @@ struct ClosedRelease: Hashable {
         // Until the first publication, the main site is served from its folder and is on no list.
         var id = site.currentEdition(of: host)?.release ?? (host == nil ? site.folderRelease : nil)
         if let name, name != id?.short {
-            switch ReleaseLookup.find(name, in: site, of: host) {
-            case .found(let release): id = release.edition.release
-            case .failed(let reason): throw SettingsRefusal("Nothing was changed: \(reason).")
+            do { id = try ReleaseLookup.find(name, in: site, of: host).edition.release } catch {
+                throw SettingsRefusal("Nothing was changed: \(error).")
             }
         }
         guard let id else { throw SettingsRefusal("Nothing was changed, because that site has no live release.") }

@@ -17,7 +17,7 @@ struct ReleaseConditions {
     var all: [Condition] {
         var found = laggingNodes + blockedPorts
         if let problem = snapshot.exchangeProblem {
-            found.append(node.condition(.releasePort, StatusBuilder.sentence(problem)))
+            found.append(node.condition(.releasePort, problem.asSentence))
         }
         if let outage { found.append(Condition(.noNodeServes, message: outage)) }
         return found + damagedFiles

@@ -1,24 +1,22 @@
 internal import ClusterState
+internal import ControlAPI
 internal import FeatureKit
 internal import Publishing
 internal import Releases
 internal import Settings
 internal import Wire
 
-/// The result of resolving a release name that a user has typed.
-enum ReleaseLookup: Hashable, Sendable {
-    case found(PublishedRelease)
-    /// No release matches, or several do. The payload is the error message.
-    case failed(String)
-
+/// Resolves a release name that a user has typed.
+enum ReleaseLookup {
     /// Finds a release by its number or by a prefix of its ID. A nil name selects the release before the current one.
-    static func find(_ name: String?, in site: SiteReport, of host: HostName? = nil) -> ReleaseLookup {
+    static func find(_ name: String?, in site: SiteReport, of host: HostName? = nil) throws(Refusal) -> PublishedRelease
+    {
         let list = site.releases(of: host)
-        let current = host == nil ? site.current : site.hosts.first { $0.site == host }?.current?.edition
+        let current = site.currentEdition(of: host)
         guard let name else {
             // A rollback during a rollout targets the release that is still live.
             if host == nil, site.isChanging, let live = list.first(where: { $0.edition == current }) {
-                return .found(live)
+                return live
             }
             let earlier = list.filter { release in
                 release.edition.number > 0
@@ -26,31 +24,30 @@ enum ReleaseLookup: Hashable, Sendable {
             }
             // After a split, the numbers of the earlier releases don't follow their times.
             let latest = earlier.max { $0.stamp?.time.rawValue ?? 0 < $1.stamp?.time.rawValue ?? 0 }
-            if let found = earlier.first?.stamp == nil ? earlier.first : latest { return .found(found) }
+            if let found = earlier.first?.stamp == nil ? earlier.first : latest { return found }
             // Before the first numbered release, there are only unnumbered ones.
             let unnumbered = list.filter {
                 $0.edition.number == 0 && !$0.isDraft && $0.edition.release != current?.release
             }
             // Next to a listed local site, the only other release may be a recovered one of another site.
             let others = unnumbered.filter { host != nil || $0.edition.release != site.localRelease }
-            return unnumbered.count == 1 && !others.isEmpty
-                ? .found(unnumbered[0]) : .failed(noEarlierReleaseMessage(among: others, host))
+            if unnumbered.count == 1, !others.isEmpty { return unnumbered[0] }
+            throw Refusal(noEarlierReleaseMessage(among: others, host))
         }
         let byNumber = list.filter { $0.edition.number > 0 && "\($0.edition.number)" == name }
         let digits = name.lowercased()
         let byID = list.filter { digits.utf8.count >= 4 && $0.edition.release.description.hasPrefix(digits) }
         let found = byNumber.isEmpty ? byID : byNumber
         guard let first = found.first else {
-            return .failed(
-                "there is no release \(TerminalText.escape(name)). `\(host.listReleasesCommand)` lists them all"
-            )
+            throw Refusal(
+                "there is no release \(TerminalText.escape(name)). `\(host.listReleasesCommand)` lists them all")
         }
         guard found.allSatisfy({ $0.edition.release == first.edition.release }) else {
-            return .failed(
+            throw Refusal(
                 "more than one release is called \(name): "
                     + HumanFormat.list(found.map(\.edition.release.short)) + ". Use the first digits of the ID")
         }
-        return .found(first)
+        return first
     }
 
     /// The message when no earlier numbered release exists. Unnumbered releases have no order, so the user must choose

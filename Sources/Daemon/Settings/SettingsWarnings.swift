@@ -127,8 +127,3 @@ extension ProposalOutcome {
         return self == .interrupted ? nil : problem.map { "The edit of bramble.toml isn't in force. \($0) \(advice)" }
     }
 }
-
-extension StatusBuilder {
-    /// Escapes a peer's text for the terminal, and ends it with one period.
-    static func withPeriod(_ text: String) -> String { text.escapedWithPeriod }
-}

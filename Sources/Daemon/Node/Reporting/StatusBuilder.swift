@@ -164,10 +164,7 @@ enum StatusBuilder {
         return HealthStatus(serving: reasons.isEmpty, reasons: reasons)
     }
 
-    static func notServing(because reason: String) -> String { "It is not serving: \(withPeriod(reason))" }
-
-    /// Capitalizes a log message and adds a period.
-    static func sentence(_ text: String) -> String { text.asSentence }
+    static func notServing(because reason: String) -> String { "It is not serving: \(reason.escapedWithPeriod)" }
 
     private static func siteStatus(_ snapshot: DaemonState.Snapshot, at now: Instant) -> SiteStatus {
         var status = SiteStatus(

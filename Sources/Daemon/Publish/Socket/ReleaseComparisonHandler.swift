@@ -103,9 +103,8 @@ struct ReleaseComparisonHandler: Sendable {
     }
 
     private func find(_ name: String?, in site: SiteReport, of host: HostName?) throws(Rejection) -> Edition {
-        switch ReleaseLookup.find(name, in: site, of: host) {
-        case .found(let release): return release.edition
-        case .failed(let reason): throw Rejection(reason: reason.prefix(1).uppercased() + reason.dropFirst() + ".")
+        do { return try ReleaseLookup.find(name, in: site, of: host).edition } catch {
+            throw Rejection(reason: error.description.prefix(1).uppercased() + error.description.dropFirst() + ".")
         }
     }
 
