@@ -13,7 +13,6 @@ package protocol FeatureContext: Sendable {
     var homes: any HomeAccess { get }
     var links: any HomeMessaging { get }
     var linkHost: any LinkHosting { get }
-    var certificates: any CertificateAccess { get }
     /// Only for features that list `InternetFeature` in their `dependencies`.
     var publicAddress: any PublicAddressAccess { get }
     var events: any EventSink { get }
@@ -24,7 +23,6 @@ package protocol FeatureContext: Sendable {
     var machine: any MachineAccess { get }
     var data: any DataFolder { get }
     var apps: any AppHosting { get }
-    var appState: any AppStateAccess { get }
     var restoring: any RestoreAccess { get }
     var logger: Logger { get }
     /// The jobs that exist so far. During `Feature.makeJobs`, these include the jobs of the feature's dependencies.

@@ -16,9 +16,7 @@ struct NodeRPC: Sendable {
 
     /// Sends a request to one member, which may be this node.
     func send(_ request: any ControlOperation, to node: NodeID, timeout: Duration = PeerLimits.defaultTimeout) async
-        -> Result<
-            ControlReply, NodeRPCError
-        >
+        -> Result<ControlReply, NodeRPCError>
     {
         guard let member = daemonState.snapshot.node?.members.first(where: { $0.id == node }) else {
             return .failure(.down)
@@ -26,8 +24,6 @@ struct NodeRPC: Sendable {
         return await send(request, to: member, timeout: timeout)
     }
 
-    /// Sends a request to all members that `isIncluded` accepts, this node too. Returns a response for each, in the
-    /// order of the member list. Members that are known to be down cost no time.
     func broadcast(
         _ request: any ControlOperation, timeout: Duration = PeerLimits.defaultTimeout,
         where isIncluded: (Member) -> Bool = { _ in true }
@@ -51,20 +47,13 @@ struct NodeRPC: Sendable {
     > {
         guard request.refusal(of: .peer) == nil, let line = try? request.line else { return .failure(.notAllowed) }
         guard member.state.isPresent else { return .failure(.down) }
-        return await withTaskGroup(of: Result<ControlReply, NodeRPCError>.self) { group in
-            group.addTask {
-                if member.id == daemonState.snapshot.node?.session.node {
-                    return .success(await daemonState.control.execute(request, as: .peer))
-                }
-                return await call(member, with: request, line: line, timeout: timeout)
+        let result = await Timeout.run(timeout) { () -> Result<ControlReply, NodeRPCError> in
+            if member.id == daemonState.snapshot.node?.session.node {
+                return .success(await daemonState.control.execute(request, as: .peer))
             }
-            group.addTask {
-                try? await Task.sleep(for: timeout)
-                return .failure(.unreachable)
-            }
-            defer { group.cancelAll() }
-            return await group.next() ?? .failure(.unreachable)
+            return await call(member, with: request, line: line, timeout: timeout)
         }
+        return (try? result.get()) ?? .failure(.unreachable)
     }
 
     private func call(_ member: Member, with request: some ControlOperation, line: String, timeout: Duration) async

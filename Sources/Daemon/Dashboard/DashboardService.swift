@@ -35,7 +35,7 @@ struct DashboardService: Service {
     }
 
     private static func makeBackend(_ daemonState: DaemonState, authenticator: AccessControl) -> Backend {
-        var backend = Backend(authenticator: authenticator) { request, _ in
+        var backend = Backend(authenticator: authenticator) { request in
             // Pages ask for the status often, so it involves neither the node thread nor the control socket's thread.
             if request is GetStatus {
                 return GetStatus.reply(StatusBuilder.report(daemonState.snapshot, at: MonotonicClock.now()))

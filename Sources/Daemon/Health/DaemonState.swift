@@ -19,7 +19,7 @@ internal import Wire
 final class DaemonState: Sendable {
     /// The changes of the shared records.
     let recordFeed = RecordFeed()
-    /// Which node does the home's outside work. Services use it through `WorkerRole`.
+    /// Which node does the home's outside work. Services use it through `NodeChanges`.
     let worker = LatestValue(WorkerStatus())
     /// Counts the calls of `update`.
     let updateCount = LatestValue<UInt64>(0)

@@ -19,7 +19,6 @@ struct DaemonInterfaces: FeatureContext {
     var homes: any HomeAccess { parts.daemonState.homeLinks }
     var links: any HomeMessaging { parts.daemonState.homeLinks }
     var linkHost: any LinkHosting { parts }
-    var certificates: any CertificateAccess { parts.daemonState }
     var publicAddress: any PublicAddressAccess { parts.daemonState.publicAddress }
     var events: any EventSink { parts.daemonState.events }
     var telemetry: any TelemetryAccess { parts }
@@ -31,7 +30,6 @@ struct DaemonInterfaces: FeatureContext {
     var connectors: any ConnectorHosting { parts }
     var data: any DataFolder { parts }
     var apps: any AppHosting { parts.apps }
-    var appState: any AppStateAccess { parts.apps }
     var restoring: any RestoreAccess { parts }
     var logger: Logger { parts.logger }
     var jobs: [any Job] { parts.daemonState.snapshot.jobs }

@@ -10,16 +10,6 @@ extension JobContext: RestoreAccess {
     var servedRelease: String? { daemonState.snapshot.site?.release }
     var hasRunningDownloads: Bool { releaseManager.hasRunningDownloads }
 
-    func pin(_ release: ReleaseID) { releaseManager.pin(release) }
-
-    func stage(_ manifest: Manifest) throws(StoreError) { try releaseManager.stage(manifest) }
-
-    func markRepaired(by release: ReleaseID) { releaseManager.markRepaired(by: release) }
-
-    func postSiteChange(_ change: @escaping @Sendable (inout SiteReplication, Instant) -> [SiteReplication.Action]) {
-        mailbox.post(.updateSite(change))
-    }
-
     func adoptLeaseIdentity(_ identity: LANIdentity) {
         mailbox.post(.updateNode { $0.adoptLeaseIdentity(identity, at: $1) })
     }

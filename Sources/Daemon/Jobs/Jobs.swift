@@ -116,8 +116,7 @@ final class Jobs: SettingsSubscriber {
     }
 
     private func work(on job: any Job, under supervisor: JobSupervisor) async {
-        let role = WorkerRole(daemonState: context.daemonState, mailbox: context.mailbox)
-        await role.whileWorker(\.runsJobs) { [mayWork = context.homeLinks.mayWorkForAll] in
+        await context.records.whileWorker(\.runsJobs) { [mayWork = context.homeLinks.mayWorkForAll] in
             guard job.scope == .allHomes else { return await supervisor.run { try await job.work() } }
             await mayWork.run(forEach: { $0 ? true : nil }) { _ in await supervisor.run { try await job.work() } }
         }

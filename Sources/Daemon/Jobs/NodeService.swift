@@ -17,6 +17,7 @@ struct NodeService: ServiceAccess {
     var httpPort: UInt16 { daemonState.snapshot.httpPort }
     var certificateStore: ServerCertificateStore { daemonState.certificateStore }
     var ownCertificates: OwnCertificates? { daemonState.snapshot.ownCertificates }
+    var hasCertificate: Bool { daemonState.hasCertificate }
     var arrivals: PublicArrivals { daemonState.arrivals }
     var interfaceAddresses: [IPAddress] { daemonState.snapshot.interfaceAddresses }
 

@@ -37,13 +37,13 @@ extension RecordWriter: NodeChanges {
 
     func observeWorker(_ handler: () -> Void) async { for await _ in daemonState.worker.values() { handler() } }
 
-    func whileWorker(_ hasRole: @Sendable (WorkerStatus) -> Bool, body: @escaping @Sendable () async -> Void) async {
-        await WorkerRole(daemonState: daemonState, mailbox: mailbox).whileWorker(hasRole, body: body)
-    }
-
     func observeRecords(_ handler: (SharedRecords) -> Void) async { await daemonState.recordFeed.observe(handler) }
 
     func post(_ change: @escaping @Sendable (inout RecordReplica) -> Void) { mailbox.post(.updateRecords(change)) }
+
+    func postSiteChange(_ change: @escaping @Sendable (inout SiteReplication, Instant) -> [SiteReplication.Action]) {
+        mailbox.post(.updateSite(change))
+    }
 
     func updateSite<Value: Sendable>(
         _ body: @escaping @Sendable (inout SiteReplication, Instant) -> (Value, [SiteReplication.Action])

@@ -6,23 +6,13 @@ internal import Wire
 /// Runs work on one node of the home, the worker, and hands it on when that node fails.
 ///
 /// During a split or a takeover, two nodes may run the same work for a while.
-struct WorkerRole: Sendable {
-    let daemonState: DaemonState
-    let mailbox: Mailbox
-
+extension RecordWriter {
     /// How long the worker may be unable to serve before another node replaces it. Longer than a restart.
     private static let takeoverDelay = Duration.seconds(20)
     /// How long a new worker waits at most for the shared records to be the same on all nodes.
     private static let recordsTimeout = Duration.seconds(3)
 
-    /// Runs `body` whenever this node becomes the worker, and cancels it when the node loses that role. Returns when the
-    /// task is cancelled.
-    ///
-    /// Call this on every node, and only while there is work: it writes a shared record.
-    /// - Parameter hasRole: Whether this node has the role, for work that older workers can't do.
-    func whileWorker(
-        _ hasRole: @Sendable (WorkerStatus) -> Bool = { $0.isWorker }, body: @escaping @Sendable () async -> Void
-    ) async {
+    func whileWorker(_ hasRole: @Sendable (WorkerStatus) -> Bool, body: @escaping @Sendable () async -> Void) async {
         await withDiscardingTaskGroup { group in
             group.addTask { await daemonState.worker.run(forEach: Self.claimDelay) { await claim(after: $0) } }
             await daemonState.worker.run(forEach: { hasRole($0) ? true : nil }) { _ in

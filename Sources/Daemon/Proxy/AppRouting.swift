@@ -61,20 +61,14 @@ struct AppRouting: AppHosting {
         return await results.first { _ in true }
     }
 
-    func changePrograms(_ change: @escaping @Sendable (inout SiteReplication, Instant) -> [SiteReplication.Action]) {
-        mailbox.post(.updateSite(change))
-    }
 }
 
-extension AppRouting: AppStateAccess, SettingsSubscriber {
+extension AppRouting: SettingsSubscriber {
     var subscriptions: [SettingsSubscription] {
         // The cluster's host names come from several sections.
         [SettingsSubscription(to: \.self) { daemonState.snapshot.appSupervisor?.apply($0) }]
     }
 
-    func pause(_ app: String, lockTimeout: Duration) async -> (any PausedApp)? {
-        await daemonState.snapshot.appSupervisor?.pause(app, lockTimeout: lockTimeout)
-    }
 }
 
 extension DaemonState.Snapshot {

@@ -4,11 +4,8 @@ internal import FeatureKit
 internal import NodeCore
 internal import Settings
 
-extension DaemonState: CertificateAccess {
+extension DaemonState {
     var hasCertificate: Bool { snapshot.certificateProvider?.hasCertificate == true }
-    var usesOwnCertificate: Bool { snapshot.ownCertificates != nil }
-    var hasOwnCertificate: Bool { snapshot.ownCertificates?.primary != nil }
-    var certifiedNames: [String] { snapshot.certifiedNames }
 }
 
 extension DaemonState.Snapshot {
@@ -17,9 +14,7 @@ extension DaemonState.Snapshot {
         let names = configuration.https.names
         return names.isEmpty ? [] : node?.records.issuance.issued?.names.filter(names.contains) ?? []
     }
-}
 
-extension DaemonState.Snapshot {
     /// The job that installs the certificates; nil until the jobs exist.
     var certificateProvider: (any CertificateProvider)? { jobs.first((any CertificateProvider).self) }
 }

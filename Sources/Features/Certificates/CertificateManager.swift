@@ -70,7 +70,7 @@ actor CertificateManager: Job, CertificateProvider {
         let installed = installed
         guard let problem = installed.problem else { return [] }
         let condition = Condition(.certificate, message: problem)
-        guard context.certificates.usesOwnCertificate, installed.report == nil else { return [condition] }
+        guard context.service.ownCertificates != nil, installed.report == nil else { return [condition] }
         // Without any certificate, HTTPS is down, and the visitor checks skip it.
         return [condition.with(\.severity, .outage).with(\.delayFactor, 1)]
     }

@@ -128,7 +128,7 @@ final class DrillJob: Job, BrowserProbe {
     }
 
     private func exchange(_ offered: DrillReport?) async -> [DrillReport] {
-        await context.broadcast(.sync(report: offered), timeout: .seconds(2)) { $0.id != ownID }
+        await context.peers.broadcast(DrillRequest.sync(report: offered), timeout: .seconds(2)) { $0.id != ownID }
             .compactMap(\.output?.drill)
     }
 
@@ -144,18 +144,6 @@ final class DrillJob: Job, BrowserProbe {
     private func steer(_ report: DrillReport) {
         for (address, node) in report.targets {
             if let ip = IPAddress(address), let target = NodeID(node) { context.service.handOver(ip, to: target) }
-        }
-    }
-}
-
-extension FeatureContext {
-    /// Sends a request to the known members that `isIncluded` accepts, this node too.
-    func broadcast(_ request: DrillRequest, timeout: Duration, where isIncluded: (Member) -> Bool) async
-        -> [PeerResponse]
-    {
-        let members = node.view.node?.knownMembers.filter(isIncluded) ?? []
-        return await members.concurrentMap(limit: PeerLimits.maxConcurrentRequests) {
-            PeerResponse(member: $0, result: await peers.send(request, to: $0.id, timeout: timeout))
         }
     }
 }

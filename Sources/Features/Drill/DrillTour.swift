@@ -117,7 +117,7 @@ struct DrillTour {
         _ request: DrillRequest, _ context: any FeatureContext, only ids: [NodeID]? = nil,
         timeout: Duration = checkTimeout
     ) async -> [DrillRules.Response] {
-        await context.broadcast(request, timeout: timeout) { ids?.contains($0.id) ?? true }
+        await context.peers.broadcast(request, timeout: timeout) { ids?.contains($0.id) ?? true }
             .map { .init(member: $0.member, message: $0.output?.message, failure: $0.failure) }
     }
 

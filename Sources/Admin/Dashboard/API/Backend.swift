@@ -5,8 +5,8 @@ public import ControlAPI
 /// Whatever a command can do goes through ``control``. An area that needs more, such as a stream of bytes, declares a
 /// protocol in this target and adds a property here.
 public struct Backend: Sendable {
-    /// Executes a request as the control socket does for root. The principal is nil for a `public` route.
-    public var control: @Sendable (any ControlOperation, Principal?) async -> ControlReply
+    /// Executes a request as the control socket does for root.
+    public var control: @Sendable (any ControlOperation) async -> ControlReply
     /// The daemon's operations, whose endpoints are routes.
     public var operations: [any ControlOperation.Type] = []
     /// The features' routes that follow from no endpoint.
@@ -27,7 +27,7 @@ public struct Backend: Sendable {
     /// Creates a backend without topics.
     public init(
         authenticator: any Authenticator,
-        control: @escaping @Sendable (any ControlOperation, Principal?) async -> ControlReply
+        control: @escaping @Sendable (any ControlOperation) async -> ControlReply
     ) {
         (self.authenticator, self.control) = (authenticator, control)
     }

@@ -83,7 +83,7 @@ package struct Call: Sendable {
     package func send<Request: ControlOperation>(_ request: Request) async throws(APIError) -> Request.Output {
         let validated: Request
         do { validated = try request.validated() } catch { throw .invalid(error.description) }
-        let reply = await backend.control(validated, principal)
+        let reply = await backend.control(validated)
         guard reply.ok else { throw .failure(reply) }
         guard let output = Request.output(of: reply) else { throw Self.noAnswer }
         return output

@@ -33,8 +33,6 @@ package protocol AppHosting: Sendable {
     func report(services: [Configuration.Service], localPorts: [UInt16])
     /// Drains or resumes an app on a member. Returns nil if the task is cancelled.
     func setDraining(_ isDraining: Bool, app: String, on node: NodeID) async -> Node.DrainDelivery?
-    /// Queues a change of the published programs.
-    func changePrograms(_ change: @escaping @Sendable (inout SiteReplication, Instant) -> [SiteReplication.Action])
 }
 
 /// What the node thread has learned about the apps.

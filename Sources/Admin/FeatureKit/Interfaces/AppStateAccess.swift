@@ -1,4 +1,4 @@
-/// Takes this node's copy of an app out of service, so that its state can be copied or replaced.
+/// Takes this node's copy of an app out of service, so that its state can be copied or replaced. A job conforms to it.
 package protocol AppStateAccess: Sendable {
     /// Waits for the restart lock, and drains the copy. Nil if Bramble doesn't run the app here, or the lock stays taken.
     func pause(_ app: String, lockTimeout: Duration) async -> (any PausedApp)?

@@ -20,6 +20,8 @@ package protocol NodeChanges: Sendable {
     func observeRecords(_ handler: (SharedRecords) -> Void) async
     /// Queues a change of the shared records. Doesn't block.
     func post(_ change: @escaping @Sendable (inout RecordReplica) -> Void)
+    /// Queues a change of the sites and the shared records. Doesn't block.
+    func postSiteChange(_ change: @escaping @Sendable (inout SiteReplication, Instant) -> [SiteReplication.Action])
     /// Runs `body` on the node thread, with the sites and the shared records. Returns its result; nil on cancellation.
     @discardableResult
     func updateSite<Value: Sendable>(

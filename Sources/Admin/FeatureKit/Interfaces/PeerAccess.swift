@@ -1,6 +1,7 @@
 package import Alerting
 package import ControlAPI
 package import Exchange
+package import Membership
 package import Wire
 
 /// Talks to the other nodes of this home.
@@ -14,6 +15,10 @@ package protocol PeerAccess: Sendable {
     /// network, so escape its text.
     func send(_ request: any ControlOperation, to node: NodeID, timeout: Duration) async
         -> Result<ControlReply, NodeRPCError>
+    /// Sends a request to all members that `isIncluded` accepts, this node too. Returns a response for each, in the
+    /// order of the member list. Members that are known to be down cost no time.
+    func broadcast(_ request: any ControlOperation, timeout: Duration, where isIncluded: (Member) -> Bool) async
+        -> [PeerResponse]
 }
 
 extension PeerAccess {

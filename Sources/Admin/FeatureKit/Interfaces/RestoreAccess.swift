@@ -11,14 +11,6 @@ package protocol RestoreAccess: Sendable {
     /// Whether the store may have objects of a release that is still arriving.
     var hasRunningDownloads: Bool { get }
 
-    /// Protects a release from garbage collection until it is listed.
-    func pin(_ release: ReleaseID)
-    /// Prepares a stored release for going live as the main site. Blocks.
-    func stage(_ manifest: Manifest) throws(StoreError)
-    /// Ends the reports of damage that the files of a stored release have repaired. Blocks.
-    func markRepaired(by release: ReleaseID)
-    /// Queues a change of the sites and the shared records. Doesn't block.
-    func postSiteChange(_ change: @escaping @Sendable (inout SiteReplication, Instant) -> [SiteReplication.Action])
     /// Makes the cluster ask the router for the lease of this identity. Doesn't block.
     func adoptLeaseIdentity(_ identity: LANIdentity)
     /// Goes on without the records that this node has lost, if any. Returns false if that can't be saved.

@@ -10,6 +10,8 @@ package protocol ServiceAccess: Sendable {
     var certificateStore: ServerCertificateStore { get }
     /// The owner's certificates that this node serves; nil if it uses the cluster's CA and ACME.
     var ownCertificates: OwnCertificates? { get }
+    /// Whether the web server has a certificate.
+    var hasCertificate: Bool { get }
     /// Whether HTTPS is enabled, has a certificate, and is on the configured port.
     var servesHTTPS: Bool { get }
     /// When visitors from the Internet last arrived.

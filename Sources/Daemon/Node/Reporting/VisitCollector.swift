@@ -48,15 +48,7 @@ struct VisitCollector: Job {
 
     /// Fetches a peer's counts; nil on failure or timeout.
     private static func query(_ peer: Peer, _ exchange: Exchange) async -> VisitCounts? {
-        let response = await withTaskGroup(of: [UInt8]?.self) { group in
-            group.addTask { await exchange.fetchVisitStatistics(from: peer) }
-            group.addTask {
-                try? await Task.sleep(for: timeout)
-                return nil
-            }
-            defer { group.cancelAll() }
-            return await group.next() ?? nil
-        }
+        let response = try? await Timeout.run(timeout) { await exchange.fetchVisitStatistics(from: peer) }.get()
         return response.flatMap { try? JSONCoding.decode(VisitCounts.self, from: $0) }
     }
 

@@ -32,7 +32,7 @@ final class ProgramDeployer: Job {
     private let healthMonitor: AppHealthMonitor
     private let dataDirectory: String
     private let store: ObjectStore
-    private let hosting: any AppHosting
+    private let changes: any NodeChanges
     private let logger: Logger
     private let state = Mutex(State())
     /// Whether there has been an app or a program.
@@ -48,7 +48,7 @@ final class ProgramDeployer: Job {
     init(_ context: any FeatureContext, healthMonitor: AppHealthMonitor) {
         let configuration = context.node.view.configuration
         (self.healthMonitor, dataDirectory) = (healthMonitor, configuration.node.dataDirectory)
-        (store, hosting, logger) = (context.sites.store, context.apps, context.logger)
+        (store, changes, logger) = (context.sites.store, context.changes, context.logger)
         setApps(configuration.apps)
         for app in ProgramDirectory.installedApps(in: dataDirectory) {
             healthMonitor.setProgramPort(programDirectory(app).environment?.port, of: app)
@@ -279,7 +279,7 @@ final class ProgramDeployer: Job {
     /// - Returns: `release` if the cluster returns to `previous`, otherwise nil.
     private func rollBackCluster(_ release: ReleaseID, of app: String, to previous: ReleaseID?) -> ReleaseID? {
         guard !healthMonitor.isRunningElsewhere(release, of: app), let host = AppSite.host(of: app) else { return nil }
-        hosting.changePrograms { site, now in
+        changes.postSiteChange { site, now in
             let actions = SiteRegisters.reject(release, of: host, isRemoval: previous == nil, in: &site, at: now)
             guard let previous else { return actions + (site.removeSite(of: host, at: now) ?? []) }
             return actions + site.rollBack(from: release, to: previous, of: host, at: now)
@@ -289,6 +289,6 @@ final class ProgramDeployer: Job {
 
     private func removeFromReleaseList(_ release: ReleaseID, of app: String) {
         guard let host = AppSite.host(of: app) else { return }
-        hosting.changePrograms { $0.remove(release, of: host, at: $1) ?? [] }
+        changes.postSiteChange { $0.remove(release, of: host, at: $1) ?? [] }
     }
 }

@@ -127,7 +127,8 @@ struct AppStateCollector: Sendable {
                     return Trailer(sizes: sizes, used: Set(folders.keys), folders: folders)
                 }
                 guard try helper.appsWithState().contains(app),
-                    let pause = await context.appState.pause(app, lockTimeout: Self.lockTimeout)
+                    let pause = await context.jobs.first((any AppStateAccess).self)?.pause(
+                        app, lockTimeout: Self.lockTimeout)
                 else {
                     return try await copy(try helper.readState(of: app), to: sink)
                 }

@@ -128,10 +128,9 @@ struct NightlyCatalog: Sendable {
         found: [(member: Member, files: [NightlyListing.File])], problems: [String]
     ) {
         _ = try settings.store(at: place)
-        let (request, members) = (NightlyRequest(.listLocal, place: place), context.node.view.node?.knownMembers ?? [])
-        let responses = await members.concurrentMap(limit: PeerLimits.maxConcurrentRequests) {
-            PeerResponse(member: $0, result: await context.peers.send(request, to: $0.id, timeout: Self.timeout))
-        }.sorted { $0.member.info.name < $1.member.info.name }
+        let request = NightlyRequest(.listLocal, place: place)
+        let responses = await context.peers.broadcast(request, timeout: Self.timeout) { _ in true }
+            .sorted { $0.member.info.name < $1.member.info.name }
         var found: [(member: Member, files: [NightlyListing.File])] = []
         var (problems, absences) = ([String](), [String: [String]]())
         for response in responses {

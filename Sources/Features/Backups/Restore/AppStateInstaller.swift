@@ -80,7 +80,7 @@ struct AppStateInstaller: Sendable {
     }
 
     private func removeRelease() {
-        context.restoring.postSiteChange { site, now in
+        context.changes.postSiteChange { site, now in
             let states = site.records.restoredStates
             guard states.allSatisfy(\.isInstalled), let host = AppSite.restoredState else { return [] }
             let removal = site.removeSite(of: host, at: now) ?? []
@@ -101,7 +101,8 @@ struct AppStateInstaller: Sendable {
         let helper = StorageHelper()
         do {
             for app in state.apps {
-                let pause = await context.appState.pause(app, lockTimeout: Self.lockTimeout)
+                let pause = await context.jobs.first((any AppStateAccess).self)?.pause(
+                    app, lockTimeout: Self.lockTimeout)
                 defer { pause?.end() }
                 try await recorder.changeFolder(of: app) { try helper.commitState(of: app) }
                 await pause?.waitForRestart()

@@ -186,7 +186,7 @@ struct RestoreExecutor {
         let manifest: Manifest
         do {
             let made = try plan.saved.manifest(of: states)
-            context.restoring.pin(made.id)
+            context.releases.pin(made.id)
             _ = try await BlockingThread.run(name: "bramble-restore", keepsCapabilities: true) {
                 try context.sites.store.save(made)
             }
@@ -249,16 +249,16 @@ struct RestoreExecutor {
 
     /// Saves the manifests of releases, and protects them from garbage collection until they are listed.
     private func store(_ releases: [PublishedRelease], staging: Bool = false) async throws(StoreError) {
-        let (restoring, store, objects) = (context.restoring, context.sites.store, plan.saved.objects)
+        let (storage, store, objects) = (context.releases, context.sites.store, plan.saved.objects)
         for id in releases.map(\.edition.release) {
-            restoring.pin(id)
+            storage.pin(id)
             do {
                 try await BlockingThread.run(name: "bramble-restore", keepsCapabilities: true) {
                     guard let manifest = try objects.completeManifest(of: id) else {
                         throw StoreError.releaseMissing(id)
                     }
                     try store.save(manifest)
-                    if staging { try restoring.stage(manifest) } else { restoring.markRepaired(by: id) }
+                    if staging { try storage.stage(manifest, isVerified: false) } else { storage.markRepaired(by: id) }
                 }
             } catch {
                 throw error as? StoreError ?? .system(operation: "start a thread for", path: store.path, code: EAGAIN)

@@ -86,7 +86,7 @@ struct OutsideFactFinder: Sendable {
             facts.localHTTPS = await probe(
                 SocketAddress(ip: ip, port: https.port), name == nil ? .https : verifiedHTTPS)
             facts.expectsHTTPS =
-                !https.names.isEmpty || context.certificates.usesOwnCertificate || https.redirectsHTTP || https.usesHSTS
+                !https.names.isEmpty || context.service.ownCertificates != nil || https.redirectsHTTP || https.usesHSTS
         }
         facts.hasTunnel = !configuration.tunnels.isEmpty
         facts.forwardsPorts = configuration.internet.forwardsPorts

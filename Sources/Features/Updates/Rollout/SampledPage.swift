@@ -55,7 +55,7 @@ struct SampledPage: Sendable {
     /// Chooses the requests from what this node serves: a few files of each site, and the apps' checks.
     static func all(_ snapshot: NodeView, in context: any FeatureContext, includesMainSite: Bool = true) -> [Self] {
         let (configuration, site) = (snapshot.configuration, context.sites.served)
-        let hasHTTPS = configuration.https.isEnabled && context.certificates.hasCertificate
+        let hasHTTPS = configuration.https.isEnabled && context.service.hasCertificate
         let isSecure = hasHTTPS && configuration.https.redirectsHTTP
         let main = includesMainSite ? files(of: site, host: nil, count: 5, isSecure: isSecure, configuration) : []
         var pages = [Self(.server, host: nil, path: "/.bramble/health", isSecure: isSecure)] + main

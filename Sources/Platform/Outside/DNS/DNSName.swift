@@ -10,11 +10,6 @@ public enum DNSName {
     /// The normalized `name`, with each Unicode label in its `xn--` form.
     static func ascii(_ name: String) -> String { Punycode.host(normalized(name)) }
 
-    /// Whether `name` is `zone` or lies below it. Both are normalized.
-    public static func isWithin(_ name: String, zone: String) -> Bool {
-        zone.isEmpty || name == zone || name.hasSuffix("." + zone)
-    }
-
     /// `name` and its ancestors, longest first, down to two labels: the zones that it can be in.
     static func candidateZones(of name: String) -> [String] {
         let labels = name.split(separator: ".")

@@ -90,7 +90,7 @@ extension Backend {
         authenticator: TestAuthenticator = TestAuthenticator(),
         control: @escaping @Sendable (any ControlOperation) -> ControlReply = { _ in .success() }
     ) -> Backend {
-        Backend(authenticator: authenticator) { request, _ in control(request) }
+        Backend(authenticator: authenticator) { control($0) }
     }
 }
 
