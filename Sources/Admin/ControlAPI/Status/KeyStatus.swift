@@ -20,12 +20,6 @@ public struct KeyStatus: Codable, Hashable, Sendable {
         /// The cleartext tag in each datagram sealed with the key: eight hexadecimal digits.
         public var tag: String
 
-        /// Creates an identifier from a fingerprint and a tag.
-        public init(fingerprint: String, tag: String) {
-            self.fingerprint = fingerprint
-            self.tag = tag
-        }
-
         enum CodingKeys: String, CodingKey {
             case fingerprint
             case tag = "mark"
@@ -42,14 +36,6 @@ public struct KeyStatus: Codable, Hashable, Sendable {
         public var state: MemberStatus.State
         /// Whether the member's version supports receiving keys.
         public var canReceiveKeys: Bool
-
-        /// Creates an entry for a member.
-        public init(id: String, name: String, state: MemberStatus.State, canReceiveKeys: Bool) {
-            self.id = id
-            self.name = name
-            self.state = state
-            self.canReceiveKeys = canReceiveKeys
-        }
 
         /// Whether the member is alive or suspect.
         public var isUp: Bool { state == .alive || state == .suspect }
@@ -78,23 +64,6 @@ public struct KeyStatus: Codable, Hashable, Sendable {
     public var isStoring: Bool
     /// The state of the keys in `bramble.toml`: `current`, `behind` (older but accepted) or `dropped` (not accepted).
     public var configuredKeyState: String
-
-    /// Creates a key status.
-    public init(
-        phase: Phase, generation: UInt32, newest: KeyIdentifier, older: [KeyIdentifier], dropped: [KeyIdentifier],
-        membersLackingNewest: [OutdatedMember],
-        membersAcceptingDropped: [OutdatedMember], isStoring: Bool, configuredKeyState: String
-    ) {
-        self.phase = phase
-        self.generation = generation
-        self.newest = newest
-        self.older = older
-        self.dropped = dropped
-        self.membersLackingNewest = membersLackingNewest
-        self.membersAcceptingDropped = membersAcceptingDropped
-        self.isStoring = isStoring
-        self.configuredKeyState = configuredKeyState
-    }
 
     enum CodingKeys: String, CodingKey {
         case phase, generation, newest, older, dropped

@@ -59,17 +59,9 @@ public struct DroppedDatagramStatus: Codable, Hashable, Sendable {
     /// The non-zero counts by reason.
     public var reasons: [String: UInt64]
 
-    /// Creates a status from a total and counts by reason.
-    public init(
-        total: UInt64, reasons: [String: UInt64]
-    ) {
-        self.total = total
-        self.reasons = reasons
-    }
-
     /// Creates a status from counts by reason, omitting zeros.
     public init(_ counts: [String: UInt64]) {
-        self.init(total: counts.values.reduce(0, &+), reasons: counts.filter { $0.value > 0 })
+        (total, reasons) = (counts.values.reduce(0, &+), counts.filter { $0.value > 0 })
     }
 }
 

@@ -46,7 +46,7 @@ enum StatusBuilder {
         report.services = SharingReporting.services(snapshot, node)
         report.sharing = SharingReporting.status(snapshot, node, names)
         report.pairing = node.pairing.map { PairingReport($0, at: now) }
-        report.cluster.keys = KeyReporting.report(node, file: snapshot.configuredKeys)
+        report.cluster.keys = KeyStatus.report(node, file: snapshot.configuredKeys)
         for job in snapshot.jobs { job.addStatus(snapshot.view, at: now, to: &report) }
         report.dashboard = DashboardStatus(snapshot)
         report.problems = node.problems.map { ClusterProblemStatus($0, names, at: now) }
