@@ -142,11 +142,7 @@ struct ChangeMonitor {
 
     /// Sends a request. The command exits with 1 if it is rejected, and with 2 if the daemon can't be reached.
     func send<Request: ControlOperation>(_ request: Request) throws -> Request.Output {
-        do throws(ControlClient.Failure) {
-            return try client.send(request)
-        } catch {
-            throw error.report()
-        }
+        return try Output.reportingErrors { try client.send(request) }
     }
 
     /// Sends a drain or resume request for a node, and waits until `isDone`.

@@ -37,11 +37,7 @@ struct KeyNew: ParsableCommand {
     func run() throws {
         let key = KeyCommandSupport.NewKey()
         if let write {
-            do {
-                try key.write(toFileAt: write)
-            } catch {
-                throw Output.report(error)
-            }
+            try Output.reportingErrors { try key.write(toFileAt: write) }
             Output.writeMessage(
                 "\(write) has a new key now (fingerprint \(key.fingerprint)). Put the same key on every other node, under "
                     + "[cluster].")
@@ -76,12 +72,7 @@ struct KeyShow: ParsableCommand {
     @OptionGroup var options: ConfigurationOption
 
     func run() throws {
-        let key: KeyCommandSupport.CurrentKey?
-        do {
-            key = try KeyCommandSupport.CurrentKey(of: options.loadConfiguration())
-        } catch let error where !(error is ExitCode) {
-            throw Output.report(error)
-        }
+        let key = try Output.reportingErrors { try KeyCommandSupport.CurrentKey(of: options.loadConfiguration()) }
         guard let key else { throw Output.report(MissingKeyError()) }
         Output.writeDiagnostic(
             "bramble: this is a secret: anyone who has it can join the cluster (fingerprint \(key.fingerprint)).")
@@ -108,11 +99,8 @@ struct KeyFingerprint: ParsableCommand {
     @OptionGroup var options: ConfigurationOption
 
     func run() throws {
-        let fingerprints: [String]
-        do {
-            fingerprints = try KeyCommandSupport.fingerprints(of: options.loadConfiguration())
-        } catch let error where !(error is ExitCode) {
-            throw Output.report(error)
+        let fingerprints = try Output.reportingErrors {
+            try KeyCommandSupport.fingerprints(of: options.loadConfiguration())
         }
         guard !fingerprints.isEmpty else { throw Output.report(MissingKeyError()) }
         for fingerprint in fingerprints { Output.writeLine(fingerprint) }

@@ -121,12 +121,7 @@ struct PairingOptions: ParsableArguments {
     @OptionGroup var options: DaemonOptions
 
     func send(_ request: some ControlOperation<ControlReply>) throws {
-        var reply: ControlReply
-        do throws(ControlClient.Failure) {
-            reply = try options.client.send(request)
-        } catch {
-            throw error.report()
-        }
+        var reply = try Output.reportingErrors { try options.client.send(request) }
         if request is AdmitNode, var exposure = reply.exposure {
             awaitJoin(&exposure)
             (reply.exposure, reply.warning) = (exposure, exposure.warning)

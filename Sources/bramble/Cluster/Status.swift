@@ -55,10 +55,7 @@ struct Status: ParsableCommand {
     }
 
     private func showVisits() throws {
-        let report: VisitReport
-        do throws(ControlClient.Failure) { report = try options.client.visits() } catch {
-            throw error.report()
-        }
+        let report = try Output.reportingErrors { try options.client.visits() }
         if json { return Output.writeLine(try JSONCoding.string(report)) }
         Output.write(VisitTable(report, terminal: .detect(descriptor: STDOUT_FILENO)).text)
     }

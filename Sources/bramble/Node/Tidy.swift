@@ -18,10 +18,6 @@ struct Tidy: ParsableCommand {
     @OptionGroup var options: ConfigurationOption
 
     func run() throws {
-        do {
-            for line in try CrashCleanup.run(using: options.file) { Output.writeLine(line) }
-        } catch {
-            throw Output.report(error)
-        }
+        try Output.reportingErrors { for line in try CrashCleanup.run(using: options.file) { Output.writeLine(line) } }
     }
 }

@@ -31,10 +31,7 @@ extension Config {
         @OptionGroup var options: SettingsOptions
 
         func run() throws {
-            let text: String
-            do throws(FileEditError) { text = value == "-" ? try Self.readValue() : value } catch {
-                throw Output.report(error)
-            }
+            let text = try Output.reportingErrors { value == "-" ? try Self.readValue() : value }
             try options.change(safety.applied(to: .set(path: path, value: text)))
         }
 

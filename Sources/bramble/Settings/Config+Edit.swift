@@ -22,8 +22,7 @@ extension Config {
         func run() async throws {
             let listing = try options.fetch(\.settings, .show(includingDefaults: false, includingNodeSettings: false))
             let original = SettingsText.editable(listing)
-            let draft: SettingsDraft
-            do throws(FileEditError) { draft = try SettingsDraft(original) } catch { throw Output.report(error) }
+            let draft = try Output.reportingErrors { try SettingsDraft(original) }
             while true {
                 do {
                     return try await edit(draft, from: original)

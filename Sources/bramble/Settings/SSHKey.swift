@@ -45,10 +45,7 @@ struct SSHKey: ParsableCommand {
         @OptionGroup var options: SettingsOptions
 
         func run() throws {
-            let text: String
-            do throws(FileEditError) { text = try SharedFileInput.sshKeys(file: file) } catch {
-                throw Output.report(error)
-            }
+            let text = try Output.reportingErrors { try SharedFileInput.sshKeys(file: file) }
             try options.change(.addSSHKeys(text))
         }
     }

@@ -30,11 +30,8 @@ struct Diff: ParsableCommand {
     @OptionGroup var options: DaemonOptions
 
     func run() throws {
-        let difference: ReleaseDifference
-        do throws(PublishClient.Failure) {
-            difference = try ReleaseClient(controlPath: options.controlPath).compare(before, new, of: siteOption.site)
-        } catch {
-            throw error.report()
+        let difference = try Output.reportingErrors {
+            try ReleaseClient(controlPath: options.controlPath).compare(before, new, of: siteOption.site)
         }
         if json { return Output.writeLine(try JSONCoding.string(difference)) }
         for line in difference.lines { Output.writeMessage(line) }

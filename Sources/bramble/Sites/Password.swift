@@ -57,12 +57,7 @@ struct Password: ParsableCommand {
     func run() throws {
         if let role = dashboard.role { return try setDashboardPassword(role) }
         let name = name ?? "ann"
-        let entry: PasswordEntry
-        do {
-            entry = try PasswordEntry(try Self.readPassword(), for: name)
-        } catch {
-            throw Output.report(error)
-        }
+        let entry = try Output.reportingErrors { try PasswordEntry(try Self.readPassword(), for: name) }
         if let protect { return try options.change(.protect(path: protect, user: name, hash: entry.hash)) }
         if options.json { return Output.writeLine(try JSONCoding.string(["user": name, "hash": entry.hash])) }
         if raw { return Output.writeLine(entry.hash) }
@@ -73,11 +68,8 @@ struct Password: ParsableCommand {
     }
 
     private func setDashboardPassword(_ role: DashboardRole) throws {
-        let hash: String?
-        do {
-            hash = dashboard.remove ? nil : try DashboardPasswordOptions.hash(try Self.readPassword(), trims: trim)
-        } catch {
-            throw Output.report(error)
+        let hash = try Output.reportingErrors {
+            dashboard.remove ? nil : try DashboardPasswordOptions.hash(try Self.readPassword(), trims: trim)
         }
         if raw, let hash { return Output.writeLine(hash) }
         try options.daemon.execute(

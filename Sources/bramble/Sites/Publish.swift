@@ -134,11 +134,8 @@ struct Publish: ParsableCommand {
     private func acceptNetlifyRules() throws {
         let publishOptions = PublishOptions(
             isForced: true, isDraft: draft, origin: origin ?? "rules of netlify.toml", site: host)
-        let report: PublishReport
-        do throws(PublishClient.Failure) {
-            report = try PublishClient(controlPath: options.controlPath).acceptNetlifyRules(publishOptions)
-        } catch {
-            throw error.report()
+        let report = try Output.reportingErrors {
+            try PublishClient(controlPath: options.controlPath).acceptNetlifyRules(publishOptions)
         }
         try show(report)
     }
@@ -159,10 +156,8 @@ struct Publish: ParsableCommand {
         settings.folder = buildFolder ?? settings.folder
         settings.hugoVersion = hugoVersion ?? settings.hugoVersion
         let buildClient = SiteBuildClient(settings, at: socket)
-        do throws(SiteBuildClient.Failure) {
+        try Output.reportingErrors {
             try buildClient.run(for: host?.description ?? "", controlPath: options.controlPath)
-        } catch {
-            throw Output.report(error)
         }
     }
 }

@@ -55,12 +55,9 @@ extension Releases {
         @OptionGroup var options: DaemonOptions
 
         func run() throws {
-            let report: DownloadReport
-            do throws(PublishClient.Failure) {
-                report = try ReleaseClient(controlPath: options.controlPath).download(
+            let report = try Output.reportingErrors {
+                try ReleaseClient(controlPath: options.controlPath).download(
                     release, of: siteOption.site, to: file)
-            } catch {
-                throw error.report()
             }
             json ? Output.writeLine(try JSONCoding.string(report)) : Output.writeMessage(report.text)
         }

@@ -1,6 +1,16 @@
 package import ArgumentParser
 package import ControlAPI
 
+extension Output {
+    /// Runs a step of a command. If that fails, prints the error and throws its exit code.
+    package static func reportingErrors<Value>(_ step: () throws -> Value) throws -> Value {
+        do { return try step() } catch {
+            throw error as? ExitCode ?? (error as? ControlClient.Failure)?.report()
+                ?? (error as? PublishClient.Failure)?.report() ?? report(error)
+        }
+    }
+}
+
 extension ControlClient {
     /// Fetches the status report. If that fails, prints the error and throws exit code 2.
     package func requireStatus() throws -> StatusReport {

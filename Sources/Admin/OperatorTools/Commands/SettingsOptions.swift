@@ -61,10 +61,8 @@ package struct UndoAfterOption: ParsableArguments {
 extension SettingsRequest.Document {
     /// Reads the file at `path`, or standard input for `-`. If that fails, prints why and throws exit code 1.
     package static func read(_ path: String) throws -> Self {
-        do throws(FileEditError) {
-            return Self(try InputFile.readSettings(path), name: path == "-" ? "standard input" : path)
-        } catch {
-            throw Output.report(error)
+        return try Output.reportingErrors {
+            Self(try InputFile.readSettings(path), name: path == "-" ? "standard input" : path)
         }
     }
 }

@@ -84,8 +84,7 @@ struct AlertCommand: ParsableCommand {
         }
 
         func run() throws {
-            let value: String
-            do throws(FileEditError) { value = try readValue() } catch { throw Output.report(error) }
+            let value = try Output.reportingErrors { try readValue() }
             let request = SettingsRequest.set(path: try AlertCommand.path(for: name), value: value)
             if noTest { return try options.change(request) }
             let change = try options.fetch(\.change, request)

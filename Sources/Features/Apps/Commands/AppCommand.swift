@@ -84,8 +84,7 @@ struct AppCommand: ParsableCommand {
             if let conflict = app.portConflict(among: allApps) {
                 throw Output.report(ValidationError(conflict))
             }
-            let package: AppPackage
-            do throws(AppPackage.Failure) { package = try AppPackage() } catch { throw Output.report(error) }
+            let package = try Output.reportingErrors { try AppPackage() }
             defer { package.remove() }
             SignalPipe.onTermination { package.remove() }
             do throws(AppPackage.Failure) { try await package.pack(folder) } catch { throw Output.report(error) }

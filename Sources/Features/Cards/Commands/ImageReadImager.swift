@@ -19,10 +19,8 @@ struct ImageReadImager: ParsableCommand {
     var inUse = false
 
     func run() throws {
-        do throws(FileEditError) {
+        try Output.reportingErrors {
             for line in try ImagerStaging.stage(boot: boot, in: folder, isInUse: inUse) { Output.writeLine(line) }
-        } catch {
-            throw Output.report(error)
         }
     }
 }

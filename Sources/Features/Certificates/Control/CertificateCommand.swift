@@ -56,8 +56,7 @@ struct CertificateCommand: ParsableCommand {
         @OptionGroup var options: SettingsOptions
 
         func run() throws {
-            let pem: String
-            do throws(FileEditError) { pem = try readFiles() } catch { throw Output.report(error) }
+            let pem = try Output.reportingErrors { try readFiles() }
             try options.change(.setCertificate(pem: pem))
         }
 

@@ -69,8 +69,7 @@ extension TunnelCommand {
         func run() async throws {
             let status = try options.daemon.client.requireStatus()
             let existing = status[.tunnels]?.first { $0.name == name }
-            let entry: TunnelEntry
-            do throws(FileEditError) { entry = try makeEntry(status) } catch { throw Output.report(error) }
+            let entry = try Output.reportingErrors { try makeEntry(status) }
             let isCloudflare = entry.kind == .cloudflare
             let hasProgram = existing?.program != nil && existing?.isCloudflare == isCloudflare
             var tunnel = Configuration.Tunnel()

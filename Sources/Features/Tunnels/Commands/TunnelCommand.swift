@@ -169,10 +169,8 @@ struct TunnelCommand: ParsableCommand {
         var runtimeDirectory: String
 
         func run() throws {
-            do throws(SystemError) {
+            try Output.reportingErrors {
                 try ConnectorSupervisor.run(directory: directory, runtimeDirectory: runtimeDirectory)
-            } catch {
-                throw Output.report(error)
             }
         }
     }

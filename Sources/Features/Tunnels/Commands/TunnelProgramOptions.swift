@@ -29,8 +29,7 @@ struct TunnelProgramOptions: ParsableArguments {
 
     /// Reads or downloads the program, and publishes it. If that fails, prints why and throws an exit code.
     func publish(for name: String, isCloudflare: Bool, _ daemon: DaemonOptions) async throws {
-        let program: ConnectorPackage
-        do throws(FileEditError) { program = try ConnectorPackage() } catch { throw Output.report(error) }
+        let program = try Output.reportingErrors { try ConnectorPackage() }
         defer { program.cleanUp() }
         SignalPipe.onTermination(program.cleanUp)
         do throws(FileEditError) {
