@@ -16,6 +16,9 @@ internal import Wire
 
 /// Creates and runs the daemon's services.
 struct Bootstrap {
+    private typealias ServiceEntry = ServiceGroupConfiguration.ServiceConfiguration
+
+    private let daemonState = DaemonState()
     private let startup: StartupState
     private let file: ConfigurationFile
     private let threshold: LogThreshold
@@ -30,9 +33,38 @@ struct Bootstrap {
     /// before the web server finishes its requests.
     /// - Returns: Whether the daemon has to start again, for a setting that needs a restart.
     func run(logHistory: LogHistory, stopSignals: StopSignalHandler) async throws -> Bool {
-        let (configuration, readResult, settings) = (startup.configuration, startup.readResult, startup.settings)
+        let shutdown = Shutdown(daemonState: daemonState)
+        let services: [ServiceEntry]
+        do { services = try await makeServices(logHistory: logHistory, shutdown: shutdown) } catch {
+            throw retryError("\(error)")
+        }
+        // Some are only referenced weakly, and are used after they have stopped.
+        defer { withExtendedLifetime(services) {} }
+        let group = ServiceGroup(configuration: .init(services: services, logger: lifecycleLogger))
+        do {
+            try await stopSignals.run(group) { shutdown.startFinalStop() }
+        } catch let error where shutdown.isFinal {
+            // A stop was requested, so exit despite the error.
+            logger.warning("some parts of bramble didn't stop properly: \(error)")
+        } catch var startupError as StartupError {
+            startupError.readResult = startupError.readResult ?? startup.readResult
+            throw startupError
+        } catch let error as ServiceGroupError {
+            logger.error("\(error)")
+            throw retryError(
+                "a part of bramble has stopped unexpectedly, so all of it restarts in ten seconds. This is a bug in "
+                    + "Bramble. Please report it, with the line before this one in the log")
+        } catch let error where !(error is CancellationError) {
+            // After any other error, the daemon stays up, reports it and retries.
+            throw retryError("\(error)")
+        }
+        return shutdown.isPlannedRestart
+    }
+
+    /// Creates and connects the services, and returns them in the order in which they start.
+    private func makeServices(logHistory: LogHistory, shutdown: Shutdown) async throws(SystemError) -> [ServiceEntry] {
+        let (configuration, settings, daemonState) = (startup.configuration, startup.settings, daemonState)
         let (session, keys, files, store) = (startup.session, startup.keys, startup.files, startup.store)
-        let daemonState = DaemonState()
         startup.publish(to: daemonState, logger: logger)
         let site = ServedSite()
         let savedSiteState = startup.records.bytes
@@ -43,83 +75,55 @@ struct Bootstrap {
         let releaseManager = ReleaseManager(
             store, site: site, published: SiteReplication.servedRelease(from: savedSiteState, active: active),
             daemonState: daemonState, logger: logger)
-        let mailbox: Mailbox
-        let selfCheckLoop: SelfCheckLoop
-        let accessLog: AccessLog
-        let folderPublisher: FolderPublisher
-        let activator: ReleaseActivator
-        let scrubber: StoreScrubber
-        let apps: AppRouting
-        let publishServer: PublishSocketServer
-        let fileWriter: NodeFileWriter
-        let conditions: ConditionMonitor
-        do throws(SystemError) {
-            mailbox = try Mailbox()
-            fileWriter = try NodeFileWriter(files, logger: logger) { daemonState.recovery?.report($0) }
-            accessLog = try AccessLog(configuration.http, daemonState: daemonState, logger: logger)
-            let legacyHistory = savedSiteState == nil && startup.records.loss == nil ? try? store.history : nil
-            activator = try ReleaseActivator(
-                releaseManager, legacyHistory: legacyHistory ?? [], mailbox: mailbox, logger: logger)
-            scrubber = try StoreScrubber(releaseManager, mailbox: mailbox, logger: logger)
-            let clusterPublisher = ClusterPublisher(
-                releaseManager: releaseManager, activator: activator, mailbox: mailbox, daemonState: daemonState)
-            folderPublisher = try FolderPublisher(
-                directory: configuration.site.directory,
-                previouslyListed: SiteReplication.listedReleases(in: savedSiteState),
-                releaseManager: releaseManager,
-                clusterPublisher: clusterPublisher, daemonState: daemonState, logger: logger)
-            apps = AppRouting(
-                node: session.node, drainedApps: files.drainedApps, daemonState: daemonState, mailbox: mailbox,
-                logger: logger)
-            publishServer = try PublishSocketServer(
-                path: PublishSocket.path(forControlSocket: configuration.node.controlSocket), store: store,
-                logger: logger,
-                freeSpaceAdvice: { [releaseManager] in releaseManager.freeSpaceAdvice() },
-                takeOver: { channel, line in
-                    daemonState.snapshot.jobs.contains { $0.takeOver(channel, firstLine: line) }
-                },
-                translator: { NetlifyImport(of: $0, in: $1, daemonState) },
-                compare: { [folderPublisher] in folderPublisher.compare($0, on: $1) },
-                publish: { [folderPublisher] in folderPublisher.publish($0, $1, reportProgress: $2) })
-            conditions = ConditionMonitor(daemonState: daemonState, mailbox: mailbox)
-            selfCheckLoop = try SelfCheckLoop(
-                nodeName: configuration.node.name,
-                probe: StoreProbe(store) { daemonState.snapshot.hardware?.readDisk() },
-                conditions: conditions, daemonState: daemonState, mailbox: mailbox)
-        } catch {
-            throw StartupError("\(error)", retry: .afterDelay(.seconds(10)), in: configuration, readResult: readResult)
-        }
+        let mailbox = try Mailbox()
+        let fileWriter = try NodeFileWriter(files, logger: logger) { daemonState.recovery?.report($0) }
+        let accessLog = try AccessLog(configuration.http, daemonState: daemonState, logger: logger)
+        let legacyHistory = savedSiteState == nil && startup.records.loss == nil ? try? store.history : nil
+        let activator = try ReleaseActivator(
+            releaseManager, legacyHistory: legacyHistory ?? [], mailbox: mailbox, logger: logger)
+        let scrubber = try StoreScrubber(releaseManager, mailbox: mailbox, logger: logger)
+        let clusterPublisher = ClusterPublisher(
+            releaseManager: releaseManager, activator: activator, mailbox: mailbox, daemonState: daemonState)
+        let folderPublisher = try FolderPublisher(
+            directory: configuration.site.directory,
+            previouslyListed: SiteReplication.listedReleases(in: savedSiteState),
+            releaseManager: releaseManager,
+            clusterPublisher: clusterPublisher, daemonState: daemonState, logger: logger)
+        let apps = AppRouting(
+            node: session.node, drainedApps: files.drainedApps, daemonState: daemonState, mailbox: mailbox,
+            logger: logger)
+        let publishServer = try PublishSocketServer(
+            path: PublishSocket.path(forControlSocket: configuration.node.controlSocket), store: store,
+            logger: logger,
+            freeSpaceAdvice: { releaseManager.freeSpaceAdvice() },
+            takeOver: { channel, line in
+                daemonState.snapshot.jobs.contains { $0.takeOver(channel, firstLine: line) }
+            },
+            translator: { NetlifyImport(of: $0, in: $1, daemonState) },
+            compare: { folderPublisher.compare($0, on: $1) },
+            publish: { folderPublisher.publish($0, $1, reportProgress: $2) })
+        let conditions = ConditionMonitor(daemonState: daemonState, mailbox: mailbox)
+        let selfCheckLoop = try SelfCheckLoop(
+            nodeName: configuration.node.name,
+            probe: StoreProbe(store) { daemonState.snapshot.hardware?.readDisk() },
+            conditions: conditions, daemonState: daemonState, mailbox: mailbox)
         logger.notice("node \(configuration.node.name) (\(session.node)), start \(session.bootCounter)")
-        site.onSuspectedCorruption { [scrubber] in scrubber.scheduleVerification($0, isBroken: $1) }
+        site.onSuspectedCorruption { scrubber.scheduleVerification($0, isBroken: $1) }
         let uploads = UploadService(store: store, site: site, daemonState: daemonState, logger: logger) {
-            [folderPublisher] in
             folderPublisher.publish($0, $1, reportProgress: $2)
-        }
-        var endpoints = NodeEndpointProvider(daemonState: daemonState, site: site).handlers
-        endpoints.decideUpload = { uploads.decide($0) }
-        endpoints.decideWebhook = { [refuse = endpoints.decideWebhook] request in
-            for job in daemonState.snapshot.jobs { if let decision = job.decide(request) { return decision } }
-            return refuse(request)
         }
         let sharedFiles = SharedFiles(
             configuration, store: settings.store, files: files, daemonState: daemonState, logger: logger)
         await sharedFiles.apply(configuration, store: settings.store)
-        endpoints.homeName = { daemonState.homeLinks.linked?.own.name }
-        endpoints.caCertificate = { daemonState.snapshot.certificateProvider?.caCertificate }
-        endpoints.acmeKeyAuthorization = {
-            daemonState.snapshot.certificateProvider?.keyAuthorization(forToken: $0, host: $1)
-        }
         let privatePages = PrivatePages()
         for subscription in site.subscriptions + privatePages.subscriptions { await subscription.apply(configuration) }
         let siteSettingsMonitor = SiteSettingsMonitor(
             privatePages, site: site, store: store, daemonState: daemonState, logger: logger)
         let drain = DrainSwitch()
-        let shutdown = Shutdown(daemonState: daemonState)
         let web = WebService(
             configuration, certificates: daemonState.certificateStore, accessLog: accessLog, site: site,
-            endpoints: endpoints,
-            daemonState: daemonState,
-            drain: drain, privatePages: privatePages, apps: apps.registry, logger: logger)
+            endpoints: NodeEndpointProvider(daemonState: daemonState, site: site, uploads: uploads).handlers,
+            daemonState: daemonState, drain: drain, privatePages: privatePages, apps: apps.registry, logger: logger)
         let dashboardReleases = DashboardReleases(
             uploads: uploads, comparisons: folderPublisher.comparisons, daemonState: daemonState, logger: logger)
         let dashboard = DashboardService(
@@ -128,7 +132,7 @@ struct Bootstrap {
             daemonState: daemonState, logger: logger)
         let reloader = ConfigurationReloader()
         // The reload that needs a restart also publishes the site folder.
-        let restart = RestartTrigger(shutdown) { [folderPublisher] in
+        let restart = RestartTrigger(shutdown) {
             reloader.isReloading.load(ordering: .sequentiallyConsistent) || folderPublisher.isPublishing
         }
         let jobSettings = LateSubscriber()
@@ -175,7 +179,7 @@ struct Bootstrap {
                 jobs: jobs,
                 shutdown: shutdown,
                 logger: logger))
-        let serviceConfigurations: [ServiceGroupConfiguration.ServiceConfiguration] = [
+        return [
             // Stops after the web server, so that it logs the last requests.
             .named(accessLog),
             .named(KeptAliveService(MemoryCleanup())),
@@ -207,27 +211,11 @@ struct Bootstrap {
             .named(jobs.runner(stopping: .first)),
             .named(restart, onSuccess: .gracefullyShutdownGroup),
         ]
-        let group = ServiceGroup(
-            configuration: ServiceGroupConfiguration(services: serviceConfigurations, logger: lifecycleLogger))
-        do {
-            try await stopSignals.run(group) { shutdown.startFinalStop() }
-        } catch let error where shutdown.isFinal {
-            // A stop was requested, so exit despite the error.
-            logger.warning("some parts of bramble didn't stop properly: \(error)")
-        } catch var startupError as StartupError {
-            startupError.readResult = startupError.readResult ?? readResult
-            throw startupError
-        } catch let error as ServiceGroupError {
-            logger.error("\(error)")
-            throw StartupError(
-                "a part of bramble has stopped unexpectedly, so all of it restarts in ten seconds. This is a bug in "
-                    + "Bramble. Please report it, with the line before this one in the log",
-                retry: .afterDelay(.seconds(10)), in: configuration, readResult: readResult)
-        } catch let error where !(error is CancellationError) {
-            // After any other error, the daemon stays up, reports it and retries.
-            throw StartupError("\(error)", retry: .afterDelay(.seconds(10)), in: configuration, readResult: readResult)
-        }
-        return shutdown.isPlannedRestart
+    }
+
+    private func retryError(_ problem: String) -> StartupError {
+        StartupError(
+            problem, retry: .afterDelay(.seconds(10)), in: startup.configuration, readResult: startup.readResult)
     }
 
     /// A logger that hides ServiceLifecycle's routine messages, whose "services" would confuse users.

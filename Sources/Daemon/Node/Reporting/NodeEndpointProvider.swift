@@ -9,14 +9,15 @@ internal import VRRP
 internal import WebServer
 internal import Wire
 
-/// Implements the web server's health, metrics and status endpoints from `DaemonState`.
+/// Implements the web server's own endpoints, such as health, metrics, status and uploads.
 struct NodeEndpointProvider {
     let daemonState: DaemonState
     let site: ServedSite
+    let uploads: UploadService
 
     /// The closures that the web server calls.
     var handlers: NodeEndpoints {
-        let (daemonState, site) = (daemonState, site)
+        let (daemonState, site, uploads) = (daemonState, site, uploads)
         var endpoints = NodeEndpoints(
             nodeName: daemonState.snapshot.configuration.node.name,
             isTrustedClient: { daemonState.snapshot.trustedClients.contains($0) },
@@ -48,6 +49,16 @@ struct NodeEndpointProvider {
             return keys.contains { $0.key.checkToken(for: path) == token }
         }
         endpoints.recordPublicClient = { daemonState.arrivals.record(isSecure: $0) }
+        endpoints.decideUpload = { uploads.decide($0) }
+        endpoints.decideWebhook = { [refuse = endpoints.decideWebhook] request in
+            for job in daemonState.snapshot.jobs { if let decision = job.decide(request) { return decision } }
+            return refuse(request)
+        }
+        endpoints.homeName = { daemonState.homeLinks.linked?.own.name }
+        endpoints.caCertificate = { daemonState.snapshot.certificateProvider?.caCertificate }
+        endpoints.acmeKeyAuthorization = {
+            daemonState.snapshot.certificateProvider?.keyAuthorization(forToken: $0, host: $1)
+        }
         return endpoints
     }
 
