@@ -1,4 +1,5 @@
 internal import ControlAPI
+internal import FeatureKit
 internal import NodeCore
 internal import Publishing
 internal import Releases

@@ -4,6 +4,7 @@ internal import Exchange
 internal import FeatureKit
 internal import Membership
 internal import NodeCore
+internal import Outside
 internal import Synchronization
 internal import Wire
 

@@ -3,6 +3,7 @@ internal import Balancing
 internal import Exchange
 internal import FeatureKit
 internal import Logging
+internal import NodeCore
 internal import ReverseProxy
 internal import Settings
 internal import WebServer

@@ -112,6 +112,8 @@ struct Bootstrap {
         let uploads = UploadService(store: store, site: site, daemonState: daemonState, logger: logger) {
             folderPublisher.publish($0, $1, reportProgress: $2)
         }
+        var endpoints = NodeEndpointProvider(daemonState: daemonState, site: site).handlers
+        endpoints.decideUpload = { uploads.decide($0) }
         let sharedFiles = SharedFiles(
             configuration, store: settings.store, files: files, daemonState: daemonState, logger: logger)
         await sharedFiles.apply(configuration, store: settings.store)
@@ -122,8 +124,8 @@ struct Bootstrap {
         let drain = DrainSwitch()
         let web = WebService(
             configuration, certificates: daemonState.certificateStore, accessLog: accessLog, site: site,
-            endpoints: NodeEndpointProvider(daemonState: daemonState, site: site, uploads: uploads).handlers,
-            daemonState: daemonState, drain: drain, privatePages: privatePages, apps: apps.registry, logger: logger)
+            endpoints: endpoints, daemonState: daemonState, drain: drain, privatePages: privatePages,
+            apps: apps.registry, logger: logger)
         let dashboardReleases = DashboardReleases(
             uploads: uploads, comparisons: folderPublisher.comparisons, daemonState: daemonState, logger: logger)
         let dashboard = DashboardService(

@@ -1,3 +1,4 @@
+package import Membership
 public import NodeCore
 public import Wire
 
@@ -49,5 +50,17 @@ extension KeyStatus {
 
     private static func identifier(_ key: ClusterKey) -> KeyIdentifier {
         KeyIdentifier(fingerprint: key.fingerprint, tag: KeyHintFormatter.text(key.hint))
+    }
+}
+
+extension MemberStatus.State {
+    /// Converts a member's state for a report.
+    package init(_ state: Member.State) {
+        switch state {
+        case .alive: self = .alive
+        case .suspect: self = .suspect
+        case .dead: self = .dead
+        case .left: self = .left
+        }
     }
 }

@@ -1,6 +1,6 @@
 package import ClusterState
 package import NodeCore
-package import Publishing
+internal import Publishing
 package import Releases
 package import Wire
 

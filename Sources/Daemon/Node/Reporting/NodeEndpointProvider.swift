@@ -1,5 +1,6 @@
 internal import ControlAPI
 internal import FeatureKit
+internal import Homes
 internal import LinuxPlatform
 internal import NodeCore
 internal import Outside
@@ -9,15 +10,14 @@ internal import VRRP
 internal import WebServer
 internal import Wire
 
-/// Implements the web server's own endpoints, such as health, metrics, status and uploads.
+/// Implements the web server's own endpoints, such as health, metrics, status and webhooks.
 struct NodeEndpointProvider {
     let daemonState: DaemonState
     let site: ServedSite
-    let uploads: UploadService
 
     /// The closures that the web server calls.
     var handlers: NodeEndpoints {
-        let (daemonState, site, uploads) = (daemonState, site, uploads)
+        let (daemonState, site) = (daemonState, site)
         var endpoints = NodeEndpoints(
             nodeName: daemonState.snapshot.configuration.node.name,
             isTrustedClient: { daemonState.snapshot.trustedClients.contains($0) },
@@ -49,7 +49,6 @@ struct NodeEndpointProvider {
             return keys.contains { $0.key.checkToken(for: path) == token }
         }
         endpoints.recordPublicClient = { daemonState.arrivals.record(isSecure: $0) }
-        endpoints.decideUpload = { uploads.decide($0) }
         endpoints.decideWebhook = { [refuse = endpoints.decideWebhook] request in
             for job in daemonState.snapshot.jobs { if let decision = job.decide(request) { return decision } }
             return refuse(request)

@@ -4,6 +4,7 @@ internal import FeatureKit
 internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
+internal import Outside
 internal import WebServer
 internal import Wire
 

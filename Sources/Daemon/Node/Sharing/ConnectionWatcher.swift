@@ -1,6 +1,7 @@
 internal import Balancing
 internal import LinuxPlatform
 internal import Logging
+internal import NodeCore
 internal import WebServer
 internal import Wire
 
