@@ -92,16 +92,17 @@ struct Bootstrap {
         let apps = AppRouting(
             node: session.node, drainedApps: files.drainedApps, daemonState: daemonState, mailbox: mailbox,
             logger: logger)
-        let publishServer = try PublishSocketServer(
-            path: PublishSocket.path(forControlSocket: configuration.node.controlSocket), store: store,
-            logger: logger,
-            freeSpaceAdvice: { releaseManager.freeSpaceAdvice() },
-            takeOver: { channel, line in
-                daemonState.snapshot.jobs.contains { $0.takeOver(channel, firstLine: line) }
-            },
-            translator: { NetlifyImport(of: $0, in: $1, daemonState) },
-            compare: { folderPublisher.compare($0, on: $1) },
-            publish: { folderPublisher.publish($0, $1, reportProgress: $2) })
+        let publishPath = PublishSocket.path(forControlSocket: configuration.node.controlSocket)
+        let publishServer = try PublishSocketServer(path: publishPath) { [logger] channel in
+            PublishSession(
+                channel: channel, store: store, publish: { folderPublisher.publish($0, $1, reportProgress: $2) },
+                compare: { folderPublisher.compare($0, on: $1) },
+                takeOver: { channel, line in
+                    daemonState.snapshot.jobs.contains { $0.takeOver(channel, firstLine: line) }
+                },
+                translator: { NetlifyImport(of: $0, in: $1, daemonState) },
+                freeSpaceAdvice: { releaseManager.freeSpaceAdvice() }, logger: logger)
+        }
         let conditions = ConditionMonitor(daemonState: daemonState, mailbox: mailbox)
         let selfCheckLoop = try SelfCheckLoop(
             nodeName: configuration.node.name,

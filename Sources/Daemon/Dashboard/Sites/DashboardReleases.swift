@@ -64,10 +64,10 @@ final class DashboardReleases: ReleaseStore {
     }
 
     private func select(_ request: ComparisonRequest) throws(APIError) -> ReleaseComparisonHandler.Selection {
-        do throws(ReleaseComparisonHandler.Rejection) {
+        do throws(Refusal) {
             return try comparisons.selectReleases(request, isSiteFolder: false)
         } catch {
-            throw .notFound(error.reason)
+            throw .notFound(error.description)
         }
     }
 

@@ -17,13 +17,7 @@ final class PublishSocketServer: ThreadService {
     }
 
     private let path: String
-    private let store: ObjectStore
-    private let logger: Logger
-    private let publish: PublishHandler
-    private let takeOver: @Sendable (UnixChannel, String) -> Bool
-    private let translator: @Sendable (HostName?, ObjectStore) -> NetlifyImport
-    private let compare: CompareHandler
-    private let freeSpaceAdvice: @Sendable () -> String?
+    private let makeSession: @Sendable (UnixChannel) -> PublishSession
     private let wakeUp: EventFD
     private let state = Mutex(State())
 
@@ -33,24 +27,9 @@ final class PublishSocketServer: ThreadService {
     static let maxSessions = 4
     private static let acceptBackoff = Duration.seconds(1)
 
-    /// Creates a server that listens at `path`; see ``PublishSocket``. `publish` may block, and may be called
-    /// concurrently. `freeSpaceAdvice` suggests what to remove from a full disk.
-    init(
-        path: String, store: ObjectStore, logger: Logger, freeSpaceAdvice: @escaping @Sendable () -> String? = { nil },
-        takeOver: @escaping @Sendable (UnixChannel, String) -> Bool = { _, _ in false },
-        translator: @escaping @Sendable (HostName?, ObjectStore) -> NetlifyImport = {
-            NetlifyImport(store: $1, host: $0)
-        },
-        compare: @escaping CompareHandler, publish: @escaping PublishHandler
-    ) throws(SystemError) {
-        self.freeSpaceAdvice = freeSpaceAdvice
-        self.takeOver = takeOver
-        self.translator = translator
-        self.compare = compare
-        self.path = path
-        self.store = store
-        self.logger = logger
-        self.publish = publish
+    /// Creates a server that listens at `path`; see ``PublishSocket``. Its sessions run concurrently.
+    init(path: String, makeSession: @escaping @Sendable (UnixChannel) -> PublishSession) throws(SystemError) {
+        (self.path, self.makeSession) = (path, makeSession)
         wakeUp = try EventFD()
     }
 
@@ -93,9 +72,7 @@ final class PublishSocketServer: ThreadService {
             state.sessions[ObjectIdentifier(channel)] = channel
             return true
         }
-        let session = PublishSession(
-            channel: channel, store: store, publish: publish, compare: compare,
-            takeOver: takeOver, translator: translator, freeSpaceAdvice: freeSpaceAdvice, logger: logger)
+        let session = makeSession(channel)
         guard isAccepted else { return session.rejectAsBusy() }
         do throws(SystemError) {
             _ = try NamedThread(name: "bramble-visit") {

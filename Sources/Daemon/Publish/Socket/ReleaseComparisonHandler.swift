@@ -16,9 +16,6 @@ struct ReleaseComparisonHandler: Sendable {
         let new: (name: String, manifest: Manifest)
     }
 
-    /// The reason why a request cannot be served.
-    struct Rejection: Error { let reason: String }
-
     let clusterPublisher: ClusterPublisher
 
     /// How long a checkout may take to confirm completion after the last file.
@@ -27,10 +24,10 @@ struct ReleaseComparisonHandler: Sendable {
     /// Handles one request. `siteFolder` is the absolute path of the node's site folder.
     func respond(_ request: ComparisonRequest, on channel: UnixChannel, siteFolder: String) {
         let selection: Selection
-        do throws(Rejection) {
+        do throws(Refusal) {
             selection = try selectReleases(request, isSiteFolder: request.folder == siteFolder)
         } catch {
-            return send(ComparisonHeader(rejectionReason: error.reason), on: channel)
+            return send(ComparisonHeader(rejectionReason: error.description), on: channel)
         }
         send(ComparisonHeader(before: selection.before?.name, new: selection.new.name), on: channel)
         var finalLine = ComparisonLine.end
@@ -76,17 +73,17 @@ struct ReleaseComparisonHandler: Sendable {
     }
 
     /// Finds the releases of a request, and reads their manifests.
-    func selectReleases(_ request: ComparisonRequest, isSiteFolder: Bool) throws(Rejection) -> Selection {
+    func selectReleases(_ request: ComparisonRequest, isSiteFolder: Bool) throws(Refusal) -> Selection {
         let host = request.site.flatMap { HostName($0) }
-        if request.site != nil, host == nil { throw Rejection(reason: ClusterPublisher.invalidHostMessage) }
+        if request.site != nil, host == nil { throw Refusal(ClusterPublisher.invalidHostMessage) }
         let site = clusterPublisher.daemonState.snapshot.node?.site
         if let host, site?.hosts.contains(where: { $0.site == host && $0.current != nil }) == false {
-            throw Rejection(reason: "\(host) has no site of its own. `bramble sites` lists those that have one.")
+            throw Refusal("\(host) has no site of its own. `bramble sites` lists those that have one.")
         }
         guard let site, let current = host == nil ? site.served : site.releases(of: host).first?.edition else {
-            throw Rejection(reason: "Nobody has published a site in this cluster yet. Use `bramble publish`.")
+            throw Refusal("Nobody has published a site in this cluster yet. Use `bramble publish`.")
         }
-        let new = try request.new.map { (name) throws(Rejection) in try find(name, in: site, of: host) } ?? current
+        let new = try request.new.map { (name) throws(Refusal) in try find(name, in: site, of: host) } ?? current
         var selection = Selection(new: ("\(new)", try manifest(of: new.release, host, called: "\(new)")))
         if request.folder != nil {
             // The baseline is optional: without it, more files count as changed.
@@ -102,22 +99,21 @@ struct ReleaseComparisonHandler: Sendable {
         return selection
     }
 
-    private func find(_ name: String?, in site: SiteReport, of host: HostName?) throws(Rejection) -> Edition {
+    private func find(_ name: String?, in site: SiteReport, of host: HostName?) throws(Refusal) -> Edition {
         do { return try ReleaseLookup.find(name, in: site, of: host).edition } catch {
-            throw Rejection(reason: error.description.prefix(1).uppercased() + error.description.dropFirst() + ".")
+            throw Refusal(error.description.prefix(1).uppercased() + error.description.dropFirst() + ".")
         }
     }
 
-    private func manifest(of release: ReleaseID, _ host: HostName?, called name: String) throws(Rejection) -> Manifest {
+    private func manifest(of release: ReleaseID, _ host: HostName?, called name: String) throws(Refusal) -> Manifest {
         do throws(StoreError) {
             return try clusterPublisher.releaseManager.store.manifest(release)
         } catch .releaseMissing {
-            throw Rejection(
-                reason:
-                    "This node doesn't have the files of release \(name). `bramble releases\(host.siteOption)` shows which nodes do: run the "
+            throw Refusal(
+                "This node doesn't have the files of release \(name). `bramble releases\(host.siteOption)` shows which nodes do: run the "
                     + "command there.")
         } catch {
-            throw Rejection(reason: "\(error)")
+            throw Refusal("\(error)")
         }
     }
 }

@@ -21,14 +21,17 @@ final class TestPublishServer: Sendable {
         let store = try store ?? ObjectStore(directory: directory + "/store")
         control = directory + "/control.sock"
         let received = ReceivedSites()
-        server = try PublishSocketServer(
-            path: PublishSocket.path(forControlSocket: control), store: store, logger: Logger(label: "test"),
-            compare: { _, _ in }
-        ) { site, options, reportProgress in
+        let handler: PublishHandler = { site, options, reportProgress in
             received.add(site, options)
             if let publish { return publish(site, options, reportProgress) }
             _ = reportProgress(.live(nodes: 1, of: 1))
             return .published(number: 7, release: site.manifest.id, nodes: 1)
+        }
+        server = try PublishSocketServer(path: PublishSocket.path(forControlSocket: control)) { [store] channel in
+            PublishSession(
+                channel: channel, store: store, publish: handler, compare: { _, _ in }, takeOver: { _, _ in false },
+                translator: { NetlifyImport(store: $1, host: $0) }, freeSpaceAdvice: { nil },
+                logger: Logger(label: "test"))
         }
         self.store = store
         receivedSites = received
