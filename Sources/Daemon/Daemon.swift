@@ -34,7 +34,8 @@ public enum Daemon {
                 for problem in startupError.problems { logger.error("\(problem)") }
                 logger.notice(
                     "this node can't join its cluster until this is fixed; its page and `bramble status` show why")
-                try await FallbackMode(startupError, file: file, logger: logger).run(stopSignals: stopSignals)
+                try await FallbackMode(startupError: startupError, file: file, logger: logger).run(
+                    stopSignals: stopSignals)
                 if await !stopSignals.isStopRequested { logger.notice("trying again") }
             }
         }

@@ -121,7 +121,7 @@ struct Bootstrap {
         let privatePages = PrivatePages()
         for subscription in site.subscriptions + privatePages.subscriptions { await subscription.apply(configuration) }
         let siteSettingsMonitor = SiteSettingsMonitor(
-            privatePages, site: site, store: store, daemonState: daemonState, logger: logger)
+            privatePages: privatePages, site: site, store: store, daemonState: daemonState, logger: logger)
         let drain = DrainSwitch()
         let web = WebService(
             configuration, certificates: daemonState.certificateStore, accessLog: accessLog, site: site,

@@ -8,15 +8,9 @@ internal import Wire
 
 /// Runs while the daemon can't start: serves a page with the error, shows it on the lights and waits for a retry.
 struct FallbackMode {
-    private let startupError: StartupError
-    private let file: ConfigurationFile
-    private let logger: Logger
-
-    init(_ startupError: StartupError, file: ConfigurationFile, logger: Logger) {
-        self.startupError = startupError
-        self.file = file
-        self.logger = logger
-    }
+    let startupError: StartupError
+    let file: ConfigurationFile
+    let logger: Logger
 
     /// Runs until the retry condition is met or the daemon is told to stop.
     func run(stopSignals: StopSignalHandler) async throws {

@@ -11,18 +11,13 @@ internal import Wire
 /// Warns when the settings name a page that no site has. A typo under `[[protect]]` would leave the intended page
 /// public. Also reports the pages that are closed in a live release, and its offered rules.
 struct SiteSettingsMonitor: Service {
-    private let privatePages: PrivatePages
-    private let site: ServedSite
-    private let store: ObjectStore
-    private let daemonState: DaemonState
-    private let logger: Logger
+    let privatePages: PrivatePages
+    let site: ServedSite
+    let store: ObjectStore
+    let daemonState: DaemonState
+    let logger: Logger
 
     private static let pollInterval = Duration.seconds(5)
-
-    init(_ privatePages: PrivatePages, site: ServedSite, store: ObjectStore, daemonState: DaemonState, logger: Logger) {
-        self.store = store
-        (self.privatePages, self.site, self.daemonState, self.logger) = (privatePages, site, daemonState, logger)
-    }
 
     func run() async throws {
         try? await cancelWhenGracefulShutdown {

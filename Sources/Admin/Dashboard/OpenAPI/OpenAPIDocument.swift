@@ -2,11 +2,9 @@ internal import ControlAPI
 
 /// The API's description in OpenAPI 3.1, made from the routes' declarations.
 struct OpenAPIDocument {
-    private let routes: [Route]
-    private let topics: [StreamTopic]
+    let routes: [Route]
+    let topics: [StreamTopic]
     let schemas = SchemaBuilder()
-
-    init(routes: [Route], topics: [StreamTopic]) { (self.routes, self.topics) = (routes, topics) }
 
     /// The document. Each operation has its scope in `x-scope`.
     var value: JSONValue {

@@ -24,18 +24,14 @@ struct SettingsCommandService: Service {
 
     private let reads = AsyncStream.makeStream(of: Job.self)
     private let changes = AsyncStream.makeStream(of: Job.self)
-    private let settings: SettingsService
-    private let daemonState: DaemonState
-    private let shutdown: Shutdown
-    private let logger: Logger
+    let settings: SettingsService
+    let daemonState: DaemonState
+    let shutdown: Shutdown
+    let logger: Logger
 
     /// How long a change waits for a node that lacks the settings of its peers.
     private static let catchUpTimeout = Duration.seconds(5)
     private static let stoppingMessage = "This node is stopping, so nothing was changed. Use another one."
-
-    init(settings: SettingsService, daemonState: DaemonState, shutdown: Shutdown, logger: Logger) {
-        (self.settings, self.daemonState, self.shutdown, self.logger) = (settings, daemonState, shutdown, logger)
-    }
 
     /// Queues a request. Doesn't block.
     func enqueue(_ request: SettingsRequest, from caller: Caller, respond: @escaping Respond) {

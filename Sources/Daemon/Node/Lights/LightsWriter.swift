@@ -31,7 +31,7 @@ final class LightsWriter: Sendable {
         self.inbox = inbox
         self.daemonState = daemonState
         _ = try NamedThread(name: "bramble-lights") {
-            LightsWorker(inbox, daemonState: daemonState, logger: logger).run(outputs)
+            LightsWorker(inbox: inbox, daemonState: daemonState, logger: logger).run(outputs)
         }
     }
 
@@ -66,15 +66,9 @@ final class LightsWriter: Sendable {
 
 /// Executes the requests of `LightsWriter`. Confined to its thread.
 private struct LightsWorker {
-    private let inbox: Inbox<LightsWriter.State>
-    private let daemonState: DaemonState
-    private let logger: Logger
-
-    init(_ inbox: Inbox<LightsWriter.State>, daemonState: DaemonState, logger: Logger) {
-        self.inbox = inbox
-        self.daemonState = daemonState
-        self.logger = logger
-    }
+    let inbox: Inbox<LightsWriter.State>
+    let daemonState: DaemonState
+    let logger: Logger
 
     func run(_ makeOutputs: () -> LightOutputs) {
         markBusy()

@@ -53,7 +53,8 @@ enum OperationFixture {
         return JobContext(
             daemonState: state, mailbox: mailbox, settings: settings, releaseManager: releases, publisher: publisher,
             scrubber: try StoreScrubber(releases, mailbox: mailbox, logger: logger), site: site, drain: DrainSwitch(),
-            siteMonitor: .init(PrivatePages(), site: site, store: store, daemonState: state, logger: logger),
+            siteMonitor: .init(
+                privatePages: PrivatePages(), site: site, store: store, daemonState: state, logger: logger),
             apps: apps, files: files, fileWriter: fileWriter, logHistory: LogHistory(), logger: logger)
     }
 }

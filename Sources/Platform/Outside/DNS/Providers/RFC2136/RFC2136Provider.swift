@@ -7,15 +7,9 @@ struct RFC2136Provider: DNSProvider {
     private static let timeout = Duration.seconds(5)
 
     let capabilities = DNSProviderCapabilities(txt: .full, minTTL: 1)
-    private let server: String
-    private let key: TSIGKey?
+    let server: String
+    let key: TSIGKey?
     private let zones = ZoneCache<String>(missingZoneAdvice: "Check that the name server is the zone's primary")
-
-    /// `key` is nil if the configured one isn't valid.
-    init(server: String, key: TSIGKey?) {
-        self.server = server
-        self.key = key
-    }
 
     func recordSets(named name: String, types: [DNSRecordType]) async throws(DNSProviderError) -> [DNSRecordSet] {
         let name = DNSName.normalized(name)
