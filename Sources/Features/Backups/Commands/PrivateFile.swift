@@ -1,14 +1,14 @@
 internal import Glibc
-public import LinuxPlatform
+internal import LinuxPlatform
 
 /// A file that only its owner can read, and that gets its name once it is complete and on the disk.
-public struct PrivateFile: Sendable {
+struct PrivateFile: Sendable {
     /// The descriptor to write to.
-    public var descriptor: Int32 { file.descriptor }
+    var descriptor: Int32 { file.descriptor }
     private let file: AtomicFile
 
     /// Creates a temporary file next to `path`. Throws if something other than a regular file has that name.
-    public init(_ path: String) throws(SystemError) {
+    init(_ path: String) throws(SystemError) {
         var status = stat()
         // A rename would replace a device or a link, instead of writing to it.
         if lstat(path, &status) == 0, status.st_mode & S_IFMT != S_IFREG {
@@ -24,11 +24,11 @@ public struct PrivateFile: Sendable {
     }
 
     /// Syncs the file and gives it its name, in place of a file that has it.
-    public func commit() throws(SystemError) {
+    func commit() throws(SystemError) {
         try file.finish()
         try file.commit()
     }
 
     /// Deletes the file unless it was committed. Safe to call from any thread.
-    public func discard() { file.discard() }
+    func discard() { file.discard() }
 }
