@@ -59,19 +59,19 @@ let features: [Target] = [
         "Telemetry", dependencies: ["Balancing", "VRRP"],
         pages: ["index.js", "chart.js", "list.js", "page.js", "traffic.js"]),
     feature(
-        "Apps", dependencies: ["Backups", "Homes", "ReverseProxy", "Balancing"],
+        "Apps", dependencies: ["Backups", "ReverseProxy", "Balancing"],
         pages: ["index.js", "advice-rules.js", "app.js", "page.js", "statistics.js"]),
     feature(
-        "Internet", dependencies: ["Homes", "VRRP"],
+        "Internet", dependencies: ["VRRP"],
         pages: ["index.js", "advice-rules.js", "check.js", "router.js", "settings.js"]),
     feature(
-        "SiteCertificates", folder: "Certificates", dependencies: ["Internet", "Certificates", "Homes", x509],
+        "SiteCertificates", folder: "Certificates", dependencies: ["Internet", "Certificates", x509],
         pages: ["index.js", "advice-rules.js", "guide.js", "settings.js"]),
-    feature("DNS", dependencies: ["Internet", "Homes"], pages: ["index.js", "advice-rules.js", "settings.js"]),
+    feature("DNS", dependencies: ["Internet"], pages: ["index.js", "advice-rules.js", "settings.js"]),
     feature(
         "Tunnels", dependencies: ["Internet", "ReverseProxy", "Balancing", system],
         pages: ["index.js", "advice-rules.js", "guide.js", "settings.js"]),
-    feature("Alerts", dependencies: ["Homes"], pages: ["index.js", "advice-rules.js", "settings.js"]),
+    feature("Alerts", pages: ["index.js", "advice-rules.js", "settings.js"]),
     feature("Visitors", dependencies: ["Internet", "Tunnels", "Balancing", nioCore, nioPosix, nioHTTP1, nioSSL]),
     feature("Drill", dependencies: ["Visitors"], pages: ["index.js", "advice-rules.js", "drill.js"]),
     feature(
