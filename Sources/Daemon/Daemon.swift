@@ -3,7 +3,6 @@ internal import Glibc
 internal import LinuxPlatform
 internal import Logging
 internal import Settings
-internal import Wire
 
 /// The daemon's entry point: everything that `bramble run` does.
 ///

@@ -1,8 +1,5 @@
 internal import Alerting
-internal import ClusterState
-internal import ControlAPI
 internal import FeatureKit
-internal import Homes
 internal import Membership
 internal import NodeCore
 internal import Settings

@@ -1,10 +1,7 @@
 internal import Alerting
-internal import ClusterState
 internal import ControlAPI
 internal import FeatureKit
 internal import LinuxPlatform
-internal import NodeCore
-internal import Settings
 internal import Wire
 
 /// Handles `bramble dismiss`, and writes the conditions' metrics.

@@ -5,7 +5,6 @@ internal import NodeCore
 internal import Publishing
 internal import Releases
 internal import Settings
-internal import Wire
 
 /// Offers the owner the changes that have lost against one whose author didn't know of them.
 ///

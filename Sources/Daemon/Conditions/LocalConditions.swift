@@ -1,8 +1,7 @@
-internal import FeatureKit
 internal import Alerting
 internal import ControlAPI
+internal import FeatureKit
 internal import NodeCore
-internal import Settings
 internal import Wire
 
 /// The conditions of this node's own services and files.

@@ -3,7 +3,6 @@ internal import ControlAPI
 internal import FeatureKit
 internal import Membership
 internal import NodeCore
-internal import Settings
 internal import Wire
 
 /// The conditions of the members, of the network between them, and of nodes that want to join.

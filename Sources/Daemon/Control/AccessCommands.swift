@@ -1,6 +1,5 @@
 internal import ClusterState
 internal import ControlAPI
-internal import Settings
 
 /// The commands that change the dashboard's passwords and sessions.
 enum AccessCommands {

@@ -2,7 +2,6 @@ internal import ControlAPI
 internal import Membership
 internal import NodeCore
 internal import Settings
-internal import Wire
 
 /// Words how far a change reaches, so that a reply claims all nodes only if none is missing.
 struct ChangeReach {

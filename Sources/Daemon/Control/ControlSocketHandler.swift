@@ -1,7 +1,5 @@
 internal import ControlAPI
 internal import LinuxPlatform
-internal import Logging
-internal import NodeCore
 internal import Settings
 internal import Wire
 

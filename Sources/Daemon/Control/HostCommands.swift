@@ -2,8 +2,6 @@ internal import ControlAPI
 internal import FeatureKit
 internal import NodeCore
 internal import Publishing
-internal import Releases
-internal import Settings
 internal import Wire
 
 /// The commands for the sites of virtual hosts.

@@ -4,8 +4,6 @@ internal import FeatureKit
 internal import Homes
 internal import LinuxPlatform
 internal import NodeCore
-internal import Settings
-internal import Wire
 
 /// What an operation's handler gets on the node thread.
 struct NodeCommands {

@@ -4,8 +4,6 @@ internal import Glibc
 internal import Homes
 internal import LinuxPlatform
 internal import Releases
-internal import Settings
-internal import Wire
 
 /// The commands that manage the tokens with which programs publish or use the dashboard's API.
 enum TokenCommands {

@@ -5,8 +5,6 @@ internal import LinuxPlatform
 internal import Logging
 internal import ServiceLifecycle
 internal import Settings
-internal import WebServer
-internal import Wire
 
 /// Runs the dashboard's server, and connects its routes to the daemon.
 struct DashboardService: Service {

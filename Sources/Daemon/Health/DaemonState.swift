@@ -1,9 +1,6 @@
 internal import FeatureKit
 internal import Logging
 internal import Alerting
-internal import ClusterState
-internal import ControlAPI
-internal import DHCP
 internal import LinuxPlatform
 internal import NodeCore
 internal import Releases

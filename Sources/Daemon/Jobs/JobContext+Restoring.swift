@@ -1,8 +1,6 @@
 internal import ClusterState
-internal import ControlAPI
 internal import FeatureKit
 internal import NodeCore
-internal import Publishing
 internal import Releases
 internal import Wire
 

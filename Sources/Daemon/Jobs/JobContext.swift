@@ -1,6 +1,4 @@
-internal import ClusterState
 internal import ControlAPI
-internal import Deploying
 internal import Exchange
 internal import FeatureKit
 internal import Logging

@@ -1,7 +1,5 @@
-internal import ClusterState
 internal import ControlAPI
 internal import FeatureKit
-internal import HomeLink
 internal import Homes
 internal import Membership
 internal import NodeCore

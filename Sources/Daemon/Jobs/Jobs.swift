@@ -1,6 +1,5 @@
 internal import ClusterState
 internal import ControlAPI
-internal import Deploying
 internal import FeatureKit
 internal import Homes
 internal import JobCoordination

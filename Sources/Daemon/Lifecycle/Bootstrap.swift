@@ -1,8 +1,6 @@
-internal import ClusterState
 internal import ControlAPI
 internal import Exchange
 internal import FeatureKit
-internal import Homes
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore

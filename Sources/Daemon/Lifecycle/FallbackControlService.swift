@@ -1,9 +1,7 @@
 internal import ControlAPI
 internal import LinuxPlatform
-internal import Logging
 internal import ServiceLifecycle
 internal import Settings
-internal import Wire
 
 /// Serves the control socket in fallback mode, so that `bramble status` shows why the daemon can't start.
 struct FallbackControlService: Service {

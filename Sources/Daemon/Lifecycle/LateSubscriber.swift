@@ -1,5 +1,4 @@
 internal import FeatureKit
-internal import Settings
 internal import Synchronization
 
 /// Stands in for a subscriber that needs `SettingsService`, and so is created after it.

@@ -2,7 +2,6 @@ internal import Balancing
 internal import FeatureKit
 internal import Logging
 internal import NodeCore
-internal import Publishing
 internal import ReverseProxy
 internal import Settings
 internal import Wire

@@ -1,4 +1,3 @@
-internal import ClusterState
 internal import ControlAPI
 internal import FeatureKit
 internal import Glibc
@@ -8,7 +7,6 @@ internal import NodeCore
 internal import Publishing
 internal import Releases
 internal import Settings
-internal import Synchronization
 internal import Wire
 
 /// Publishes releases from the local object store to the cluster, through the node thread. Folder, socket and HTTP

@@ -1,4 +1,3 @@
-internal import ClusterState
 internal import FeatureKit
 internal import LinuxPlatform
 internal import NodeCore

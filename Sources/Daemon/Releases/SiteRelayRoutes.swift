@@ -2,9 +2,7 @@ internal import Exchange
 internal import Membership
 internal import NodeCore
 internal import Publishing
-internal import Releases
 internal import ReverseProxy
-internal import Settings
 internal import Wire
 
 /// Derives from the replication state which peers can answer for each site.

@@ -1,10 +1,9 @@
+internal import Logging
 internal import NodeCore
 internal import Publishing
-internal import Settings
-internal import LinuxPlatform
-internal import Logging
 internal import Releases
 internal import ServiceLifecycle
+internal import Settings
 internal import WebServer
 internal import Wire
 

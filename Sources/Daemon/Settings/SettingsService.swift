@@ -1,11 +1,9 @@
 internal import ClusterState
 internal import FeatureKit
-internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
 internal import ServiceLifecycle
 internal import Settings
-internal import Wire
 
 /// Executes the tasks of the node's `SettingsReplica`: it checks, saves, applies and verifies the cluster's settings.
 ///

@@ -1,8 +1,8 @@
-internal import Wire
 internal import ClusterState
 internal import Glibc
 internal import LinuxPlatform
 internal import Settings
+internal import Wire
 
 /// A card's `authorized_keys`, as an input to the cluster's SSH keys.
 struct SSHKeyInput: Sendable {

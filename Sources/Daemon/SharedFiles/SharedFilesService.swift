@@ -1,6 +1,5 @@
 internal import ClusterState
 internal import FeatureKit
-internal import LinuxPlatform
 internal import ServiceLifecycle
 internal import Settings
 

@@ -2,7 +2,6 @@ package import Alerting
 package import ArgumentParser
 package import ControlAPI
 package import FeatureKit
-internal import OperatorTools
 package import Settings
 
 /// Makes encrypted backups of the cluster, on request and every night, and restores them.

@@ -3,7 +3,6 @@ internal import ClusterState
 internal import FeatureKit
 internal import Homes
 internal import NodeCore
-internal import Settings
 internal import Wire
 
 /// Tells the other homes about this home's certificate, answers their requests, and warns about theirs.

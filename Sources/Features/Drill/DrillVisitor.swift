@@ -4,7 +4,6 @@ internal import FeatureKit
 internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
-internal import Outside
 internal import Visitors
 internal import Wire
 

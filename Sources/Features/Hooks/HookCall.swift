@@ -1,5 +1,3 @@
-internal import NodeCore
-internal import Settings
 internal import VRRP
 internal import Wire
 

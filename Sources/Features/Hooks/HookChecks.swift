@@ -1,6 +1,5 @@
 internal import ControlAPI
 internal import Glibc
-internal import OperatorTools
 internal import Settings
 internal import SystemPackage
 

@@ -1,7 +1,6 @@
 internal import ControlAPI
 internal import Dashboard
 internal import FeatureKit
-internal import Settings
 internal import Wire
 
 /// Keeps the router's port mappings, and executes `bramble check --outside`.

@@ -1,6 +1,5 @@
 package import ControlAPI
 package import FeatureKit
-internal import OperatorTools
 package import Settings
 
 /// Announces the cluster's `.local` name in the LAN.

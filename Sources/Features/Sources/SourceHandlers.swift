@@ -1,7 +1,6 @@
 internal import ControlAPI
 internal import Deploying
 internal import FeatureKit
-internal import NodeCore
 internal import Settings
 internal import Wire
 

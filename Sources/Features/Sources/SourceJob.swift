@@ -2,9 +2,7 @@ internal import Alerting
 internal import ClusterState
 internal import ControlAPI
 internal import Dashboard
-internal import Deploying
 internal import FeatureKit
-internal import NodeCore
 internal import Settings
 internal import Wire
 

@@ -1,8 +1,5 @@
-internal import ControlAPI
 internal import Deploying
 internal import FeatureKit
-internal import NodeCore
-internal import Publishing
 internal import Releases
 internal import Settings
 internal import Wire

@@ -1,5 +1,4 @@
 internal import Alerting
-internal import ClusterState
 internal import ControlAPI
 internal import Dashboard
 internal import FeatureKit

@@ -1,5 +1,4 @@
 internal import Alerting
-internal import ControlAPI
 internal import FeatureKit
 internal import Settings
 internal import Updates

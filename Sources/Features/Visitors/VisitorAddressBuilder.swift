@@ -1,10 +1,8 @@
 internal import Alerting
 internal import ClusterState
-internal import ControlAPI
 internal import FeatureKit
 internal import Homes
 internal import NodeCore
-internal import Outside
 internal import Settings
 internal import Tunnels
 internal import Wire

@@ -1,11 +1,7 @@
 internal import Alerting
-internal import ClusterState
 internal import ControlAPI
 internal import FeatureKit
-internal import Homes
-internal import Membership
 internal import NodeCore
-internal import Outside
 internal import Settings
 internal import Synchronization
 internal import Tunnels

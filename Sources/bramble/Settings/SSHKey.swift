@@ -1,7 +1,6 @@
 import ArgumentParser
 import ControlAPI
 import OperatorTools
-import Settings
 
 struct SSHKey: ParsableCommand {
     static let configuration = CommandConfiguration(

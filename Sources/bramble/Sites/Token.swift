@@ -4,7 +4,6 @@ import ControlAPI
 import Glibc
 import OperatorTools
 import Settings
-import Wire
 
 struct Token: ParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,7 +1,6 @@
 internal import ClusterState
 internal import Publishing
 internal import Settings
-internal import Wire
 
 /// Validates the token fields of a control request.
 enum TokenValidator {

@@ -1,5 +1,4 @@
 internal import LinuxPlatform
-internal import Settings
 
 /// One line of a log.
 public struct LogLine: Codable, Hashable, Sendable {

@@ -1,7 +1,6 @@
 internal import HTTPCore
 internal import HTTPTypes
 internal import WebServer
-internal import Wire
 
 /// Decides whether a request may reach the dashboard at all, before its token is looked at.
 struct RequestGuard: Sendable {

@@ -1,6 +1,5 @@
 package import ClusterState
 package import NodeCore
-internal import Publishing
 package import Releases
 package import Wire
 

@@ -1,9 +1,7 @@
 package import ClusterState
 package import ControlAPI
 package import Homes
-internal import NodeCore
 internal import Settings
-internal import Wire
 
 extension Home {
     /// How the history and the list of releases name this home as the origin of a change.

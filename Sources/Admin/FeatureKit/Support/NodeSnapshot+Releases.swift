@@ -3,7 +3,6 @@ package import ControlAPI
 package import NodeCore
 internal import Publishing
 internal import Releases
-internal import Settings
 package import Wire
 
 extension NodeSnapshot {

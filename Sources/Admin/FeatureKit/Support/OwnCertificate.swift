@@ -1,5 +1,4 @@
 package import Certificates
-internal import ClusterState
 internal import Settings
 package import WebServer
 

@@ -1,6 +1,5 @@
 package import ControlAPI
 package import Membership
-internal import Wire
 
 /// One node's outcome of a request.
 package struct PeerResponse: Sendable {

@@ -1,5 +1,4 @@
 internal import Settings
-internal import SiteRules
 
 /// The files of a site that have its redirects, headers and passwords.
 package enum RuleFileNames {

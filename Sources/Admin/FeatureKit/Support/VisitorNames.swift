@@ -1,4 +1,3 @@
-internal import Alerting
 package import ClusterState
 internal import JobCoordination
 package import Settings

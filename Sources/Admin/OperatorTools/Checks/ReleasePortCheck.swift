@@ -2,7 +2,6 @@ internal import ControlAPI
 internal import LinuxPlatform
 internal import NodeCore
 internal import Settings
-internal import Wire
 
 /// Checks whether this node can connect to the TCP port from which it downloads its peers' releases.
 enum ReleasePortCheck {

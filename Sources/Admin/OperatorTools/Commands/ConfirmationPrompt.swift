@@ -1,6 +1,5 @@
 internal import ArgumentParser
 internal import Glibc
-internal import Settings
 internal import Wire
 
 /// A yes/no prompt on the terminal.

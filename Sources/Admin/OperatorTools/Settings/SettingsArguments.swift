@@ -1,5 +1,5 @@
-internal import Wire
 internal import Settings
+internal import Wire
 
 /// Interprets the arguments of `bramble config` where the argument parser can't.
 public enum SettingsArguments {

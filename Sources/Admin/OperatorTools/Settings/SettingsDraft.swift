@@ -1,9 +1,9 @@
-internal import Wire
 internal import Glibc
 internal import LinuxPlatform
 public import Settings
 internal import Subprocess
 internal import SystemPackage
+internal import Wire
 
 /// The file that `bramble config edit` opens. It is in a private folder, because a person may type secrets into it,
 /// and is deleted with this value unless it is kept.

@@ -1,6 +1,6 @@
-internal import Wire
 public import ControlAPI
 internal import Settings
+internal import Wire
 
 /// Renders the replies of `bramble config`. Each result ends with a newline, and is safe to print on a terminal.
 public enum SettingsText {

@@ -1,5 +1,5 @@
-internal import Wire
 internal import Glibc
+internal import Wire
 
 /// Trims a command's arguments, because commands look up and validate names before the daemon sees them.
 public enum TypedArguments {

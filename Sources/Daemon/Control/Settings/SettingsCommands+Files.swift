@@ -1,10 +1,10 @@
-internal import FeatureKit
-internal import Wire
 internal import Certificates
+internal import FeatureKit
 internal import ClusterState
 internal import ControlAPI
 internal import Settings
 internal import WebServer
+internal import Wire
 
 /// The requests about the owner's certificate and the cards' SSH keys. They carry contents, never paths, so nobody can
 /// have the daemon read a file.

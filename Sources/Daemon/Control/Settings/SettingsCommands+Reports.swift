@@ -1,6 +1,5 @@
 internal import ClusterState
 internal import ControlAPI
-internal import FeatureKit
 internal import Settings
 
 /// The replies to requests that change nothing.

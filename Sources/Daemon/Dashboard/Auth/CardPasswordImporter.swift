@@ -6,7 +6,6 @@ internal import Logging
 internal import NodeCore
 internal import Publishing
 internal import Settings
-internal import Wire
 
 /// Gives the cluster the admin password that `take-password` or `take-imager` has taken from the card at boot.
 ///

@@ -3,9 +3,7 @@ internal import ControlAPI
 internal import Dashboard
 internal import FeatureKit
 internal import LinuxPlatform
-internal import Membership
 internal import NodeCore
-internal import Settings
 internal import WebServer
 internal import Wire
 

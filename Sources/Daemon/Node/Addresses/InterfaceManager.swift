@@ -1,6 +1,5 @@
 internal import LinuxPlatform
 internal import Logging
-internal import NodeCore
 internal import Settings
 internal import Wire
 

@@ -1,7 +1,6 @@
 internal import Balancing
 internal import LinuxPlatform
 internal import Logging
-internal import Membership
 internal import NodeCore
 internal import Wire
 

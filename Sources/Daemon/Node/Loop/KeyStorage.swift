@@ -1,6 +1,4 @@
-internal import LinuxPlatform
 internal import Logging
-internal import Membership
 internal import NodeCore
 internal import Settings
 internal import Wire

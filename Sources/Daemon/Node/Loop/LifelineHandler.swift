@@ -1,6 +1,5 @@
 internal import LinuxPlatform
 internal import Logging
-internal import Membership
 internal import NodeCore
 internal import Wire
 

@@ -1,6 +1,5 @@
 internal import Balancing
 internal import ClusterState
-internal import ControlAPI
 internal import FeatureKit
 internal import LinuxPlatform
 internal import NodeCore

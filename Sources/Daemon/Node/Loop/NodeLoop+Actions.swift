@@ -1,14 +1,10 @@
 internal import Alerting
 internal import Exchange
 internal import FeatureKit
-internal import LinuxPlatform
 internal import Logging
-internal import Membership
 internal import NodeCore
 internal import Publishing
-internal import Releases
 internal import ReverseProxy
-internal import Settings
 internal import WebServer
 internal import Wire
 

@@ -1,11 +1,7 @@
-internal import ClusterState
-internal import ControlAPI
 internal import FeatureKit
 internal import LinuxPlatform
 internal import Logging
-internal import Membership
 internal import NodeCore
-internal import Publishing
 internal import Settings
 internal import Wire
 

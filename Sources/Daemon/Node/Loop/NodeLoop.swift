@@ -1,7 +1,5 @@
-internal import ClusterState
 internal import LinuxPlatform
 internal import Logging
-internal import Membership
 internal import NodeCore
 internal import Settings
 internal import WebServer

@@ -1,7 +1,6 @@
 internal import ControlAPI
 internal import DHCP
 internal import FeatureKit
-internal import LinuxPlatform
 internal import NodeCore
 internal import Settings
 internal import Wire

@@ -4,11 +4,9 @@ internal import Homes
 internal import LinuxPlatform
 internal import NodeCore
 internal import Outside
-internal import Publishing
 internal import Settings
 internal import VRRP
 internal import WebServer
-internal import Wire
 
 /// Implements the web server's own endpoints, such as health, metrics, status and webhooks.
 struct NodeEndpointProvider {

@@ -3,7 +3,6 @@ internal import FeatureKit
 internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
-internal import Settings
 internal import VRRP
 internal import WebServer
 internal import Wire

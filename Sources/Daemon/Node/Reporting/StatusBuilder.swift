@@ -1,5 +1,5 @@
-internal import ClusterState
 internal import Alerting
+internal import ClusterState
 internal import ControlAPI
 internal import FeatureKit
 internal import LinuxPlatform

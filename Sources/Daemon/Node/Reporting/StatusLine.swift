@@ -1,6 +1,6 @@
 internal import FeatureKit
-internal import NodeCore
 internal import Membership
+internal import NodeCore
 internal import VRRP
 internal import Wire
 

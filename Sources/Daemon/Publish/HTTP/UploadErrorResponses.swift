@@ -5,7 +5,6 @@ internal import HTTPCore
 internal import LinuxPlatform
 internal import Releases
 internal import WebServer
-internal import Wire
 
 /// Builds the HTTP responses for failed uploads: a status code, and the message that `bramble publish` would print.
 enum UploadErrorResponses {

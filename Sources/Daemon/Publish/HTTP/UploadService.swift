@@ -1,7 +1,6 @@
-internal import FeatureKit
-internal import Settings
 internal import ClusterState
 internal import ControlAPI
+internal import FeatureKit
 internal import Glibc
 internal import HTTPCore
 internal import LinuxPlatform
@@ -10,6 +9,7 @@ internal import NodeCore
 internal import Publishing
 internal import Releases
 internal import ServiceLifecycle
+internal import Settings
 internal import Synchronization
 internal import WebServer
 internal import Wire

@@ -1,7 +1,4 @@
-internal import ControlAPI
 internal import LinuxPlatform
-internal import Logging
-internal import Releases
 internal import Synchronization
 internal import Wire
 

@@ -4,7 +4,6 @@ internal import FeatureKit
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
-internal import Outside
 internal import Wire
 
 /// The loop of the node that sends alerts: it drives `AlertScheduler` and `Heartbeat`, and makes their requests.

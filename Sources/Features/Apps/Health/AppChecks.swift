@@ -1,6 +1,5 @@
 internal import Balancing
 internal import ControlAPI
-internal import OperatorTools
 internal import ReverseProxy
 internal import Settings
 internal import Wire

@@ -7,7 +7,6 @@ internal import Publishing
 internal import Releases
 internal import ReverseProxy
 internal import Synchronization
-internal import Wire
 
 /// The state of published app programs across the cluster, which `ProgramDeployer` needs for a rolling update.
 extension AppHealthMonitor {

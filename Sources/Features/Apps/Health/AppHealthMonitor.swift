@@ -4,7 +4,6 @@ internal import FeatureKit
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
-internal import Releases
 internal import ReverseProxy
 internal import Settings
 internal import Synchronization

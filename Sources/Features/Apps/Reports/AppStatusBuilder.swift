@@ -8,7 +8,6 @@ internal import NodeCore
 internal import Publishing
 internal import Releases
 internal import ReverseProxy
-internal import Settings
 internal import Wire
 
 /// A snapshot of all apps: their upstreams as this node sees them, and the cluster-wide traffic totals.

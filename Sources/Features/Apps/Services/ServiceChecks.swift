@@ -1,7 +1,6 @@
 internal import Balancing
 internal import ControlAPI
 internal import LinuxPlatform
-internal import OperatorTools
 internal import ReverseProxy
 internal import Settings
 internal import Wire

@@ -1,9 +1,7 @@
 internal import Balancing
 internal import FeatureKit
-internal import LinuxPlatform
 internal import Settings
 internal import Synchronization
-internal import Wire
 
 /// Keeps this node's copy of an app out of service, under the `RestartLock`, while its state is copied or replaced.
 struct AppPause: PausedApp {

@@ -1,7 +1,5 @@
 internal import ControlAPI
 internal import LinuxPlatform
-internal import OperatorTools
-internal import Settings
 
 /// Checks that this node can make the nightly backups. Any node can become the one that does.
 enum BackupCheck {

@@ -1,5 +1,4 @@
 internal import ArgumentParser
-internal import ControlAPI
 internal import Glibc
 internal import OperatorTools
 internal import Settings

@@ -2,7 +2,6 @@ internal import ArgumentParser
 internal import Backups
 internal import ControlAPI
 internal import Glibc
-internal import LinuxPlatform
 internal import OperatorTools
 internal import Settings
 internal import Wire

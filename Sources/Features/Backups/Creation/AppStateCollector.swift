@@ -6,7 +6,6 @@ internal import FeatureKit
 internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
-internal import Settings
 internal import Wire
 
 /// Gets the apps' state folders from all nodes, and gives this node's to the others.

@@ -2,7 +2,6 @@ internal import Backups
 internal import NodeCore
 internal import Publishing
 internal import Releases
-internal import Settings
 internal import Wire
 
 /// Decides which releases go into a backup. Its methods read the disk.

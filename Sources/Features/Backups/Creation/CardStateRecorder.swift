@@ -1,5 +1,4 @@
 internal import Backups
-internal import ClusterState
 internal import FeatureKit
 internal import LinuxPlatform
 internal import Membership

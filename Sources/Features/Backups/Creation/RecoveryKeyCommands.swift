@@ -2,8 +2,6 @@ internal import Backups
 internal import ClusterState
 internal import ControlAPI
 internal import FeatureKit
-internal import NodeCore
-internal import Settings
 
 /// Makes, shows, replaces and confirms the recovery key.
 actor RecoveryKeyCommands {

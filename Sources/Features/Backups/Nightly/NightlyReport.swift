@@ -1,6 +1,5 @@
 internal import Alerting
 internal import Backups
-internal import ControlAPI
 internal import Settings
 
 /// Derives the status and the conditions of the nightly backup from the shared state.

@@ -1,12 +1,10 @@
 internal import Backups
 internal import ClusterState
-internal import ControlAPI
 internal import FeatureKit
 internal import LinuxPlatform
 internal import Outside
 internal import Settings
 internal import Synchronization
-internal import Wire
 
 /// Makes one nightly backup at a time on this node, when the worker asks: write, read back, verify, rename, prune.
 ///

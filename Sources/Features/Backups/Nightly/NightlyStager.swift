@@ -1,9 +1,7 @@
 internal import Backups
 internal import ClusterState
-internal import ControlAPI
 internal import FeatureKit
 internal import NodeCore
-internal import Settings
 
 /// Passes a stored backup to a restore, in place of an upload.
 struct NightlyStager {

@@ -1,5 +1,4 @@
 internal import Backups
-internal import ControlAPI
 internal import FeatureKit
 internal import LinuxPlatform
 internal import Outside

@@ -1,5 +1,3 @@
-internal import ControlAPI
-
 /// The nightly backup, as all nodes know it. It has no secret.
 struct NightlyStatus: Codable, Hashable, Sendable {
     /// What the nightly backup is doing.

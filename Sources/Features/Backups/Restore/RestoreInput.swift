@@ -1,7 +1,6 @@
 internal import Archives
 internal import Backups
 internal import Glibc
-internal import LinuxPlatform
 internal import Releases
 
 /// The file of a restore, as a descriptor of a file, a pipe or a socket. Calls block.

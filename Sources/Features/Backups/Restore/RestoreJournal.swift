@@ -1,4 +1,3 @@
-internal import ControlAPI
 internal import Settings
 
 /// What a running restore has changed so far. It gives the result, or the message of a failure, with the undo.

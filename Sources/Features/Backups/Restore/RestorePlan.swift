@@ -1,9 +1,7 @@
 internal import Backups
 internal import ClusterState
-internal import ControlAPI
 internal import FeatureKit
 internal import Homes
-internal import Membership
 internal import NodeCore
 internal import Publishing
 internal import Releases

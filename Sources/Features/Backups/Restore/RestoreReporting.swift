@@ -1,7 +1,6 @@
 internal import Alerting
 internal import Backups
 internal import ClusterState
-internal import ControlAPI
 internal import NodeCore
 internal import Settings
 

@@ -4,7 +4,6 @@ internal import FeatureKit
 internal import Homes
 internal import Publishing
 internal import Releases
-internal import Settings
 internal import Wire
 
 /// What a verified backup or data folder has. Its files are in the store, but nothing refers to them yet.

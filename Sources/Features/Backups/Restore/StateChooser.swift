@@ -1,5 +1,4 @@
 internal import Backups
-internal import ControlAPI
 internal import Membership
 internal import NodeCore
 internal import Settings

@@ -1,7 +1,6 @@
 internal import Backups
 internal import ClusterState
 internal import NodeCore
-internal import Wire
 
 /// Selects the apps' state of a restore. While some is reported lost, only a person's choice replaces any other.
 struct StateSelection: Sendable {

@@ -1,5 +1,3 @@
-internal import ControlAPI
-internal import Dashboard
 internal import Synchronization
 internal import Wire
 

@@ -1,6 +1,5 @@
 internal import ArgumentParser
 internal import OperatorTools
-internal import Settings
 
 /// The hidden `image read-imager` command, which `/usr/lib/bramble/take-imager` runs when a card boots.
 struct ImageReadImager: ParsableCommand {

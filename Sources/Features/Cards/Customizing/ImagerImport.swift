@@ -1,7 +1,7 @@
 internal import OperatorTools
-internal import Wire
 internal import ControlAPI
 internal import Settings
+internal import Wire
 
 /// Turns the files of Raspberry Pi Imager into the files of a Bramble card. It only reads the boot partition.
 ///

@@ -1,5 +1,5 @@
-internal import FoundationEssentials
 internal import ClusterState
+internal import FoundationEssentials
 
 /// An HTTP request to an ACME server.
 struct ACMERequest: Hashable, Sendable {

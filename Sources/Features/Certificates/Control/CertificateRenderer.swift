@@ -1,4 +1,3 @@
-internal import ControlAPI
 internal import Settings
 
 /// Renders a certificate report for `bramble certificate`.

@@ -5,9 +5,7 @@ internal import Glibc
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
-internal import Outside
 internal import Settings
-internal import Wire
 
 /// Obtains and renews the ACME certificate for the public names when `RenewalSchedule` selects this node.
 struct ACMEWorker: Sendable {

@@ -2,7 +2,6 @@ internal import ClusterState
 internal import FeatureKit
 internal import Homes
 internal import Logging
-internal import Outside
 internal import Settings
 
 /// Does what must happen before the ACME server is asked to order or to validate: it picks the challenge for each name,

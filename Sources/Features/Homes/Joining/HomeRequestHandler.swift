@@ -1,7 +1,6 @@
 internal import ClusterState
 internal import ControlAPI
 internal import FeatureKit
-internal import HomeLink
 internal import Homes
 internal import LinuxPlatform
 internal import Logging

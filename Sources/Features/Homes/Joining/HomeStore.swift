@@ -5,7 +5,6 @@ internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
 internal import Settings
-internal import Wire
 
 /// Writes `StoredHomes` to the cluster's settings, one change at a time.
 actor HomeStore {

@@ -2,7 +2,6 @@ internal import FeatureKit
 internal import HomeLink
 internal import Homes
 internal import Outside
-internal import Wire
 
 /// One attempt at each IP address of each of a home's addresses. Names are resolved anew in every round.
 struct DialRound {

@@ -4,8 +4,6 @@ internal import FeatureKit
 internal import Homes
 internal import Logging
 internal import NodeCore
-internal import Synchronization
-internal import Wire
 
 /// Reports the state of the link to one home in the log and in its shared record. It writes only when the record differs.
 final class LinkReporter: Sendable {

@@ -1,6 +1,5 @@
 internal import Alerting
 internal import ClusterState
-internal import ControlAPI
 internal import FeatureKit
 internal import Homes
 internal import NodeCore

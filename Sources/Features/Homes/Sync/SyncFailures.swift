@@ -1,4 +1,3 @@
-internal import ClusterState
 internal import Homes
 internal import Publishing
 internal import Settings

@@ -2,7 +2,6 @@ internal import Homes
 internal import Publishing
 internal import Releases
 internal import Settings
-internal import Wire
 
 /// What `status` and the log say about the state that the homes share. Text from other homes is escaped.
 enum SyncMessages {

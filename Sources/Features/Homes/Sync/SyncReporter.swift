@@ -6,9 +6,7 @@ internal import Logging
 internal import Membership
 internal import NodeCore
 internal import Publishing
-internal import Releases
 internal import Settings
-internal import Wire
 
 /// Sends this home's state to the other homes, and shows theirs to the other nodes.
 struct SyncReporter {

@@ -4,10 +4,8 @@ internal import HomeLink
 internal import Homes
 internal import LinuxPlatform
 internal import Logging
-internal import NodeCore
 internal import Publishing
 internal import Releases
-internal import Settings
 internal import Wire
 
 /// Executes the plans of this home's `SyncReplica`, on the worker. Each step reads the home's state anew.

@@ -1,7 +1,5 @@
-internal import ControlAPI
 internal import FeatureKit
 internal import Homes
-internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
 internal import Outside

@@ -4,7 +4,6 @@ internal import ControlAPI
 internal import Glibc
 internal import OperatorTools
 internal import Settings
-internal import Wire
 
 struct MirrorCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,4 +1,3 @@
-internal import ControlAPI
 internal import Outside
 internal import Releases
 internal import Settings

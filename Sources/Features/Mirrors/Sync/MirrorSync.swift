@@ -1,7 +1,5 @@
-internal import ControlAPI
 internal import Outside
 internal import Releases
-internal import Settings
 internal import WebServer
 
 /// Makes one bucket equal to a release. It keeps the connections and the inventory from one sync to the next.

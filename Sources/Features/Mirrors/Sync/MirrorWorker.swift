@@ -2,12 +2,10 @@ internal import ControlAPI
 internal import FeatureKit
 internal import LinuxPlatform
 internal import Logging
-internal import NodeCore
 internal import Outside
 internal import Releases
 internal import Settings
 internal import WebServer
-internal import Wire
 
 /// Keeps one mirror up to date, and reports how that goes.
 struct MirrorWorker {

@@ -7,7 +7,6 @@ internal import Publishing
 internal import Releases
 internal import Settings
 internal import Synchronization
-internal import Wire
 
 /// A source that is a bucket which another program fills. It only reads there.
 ///

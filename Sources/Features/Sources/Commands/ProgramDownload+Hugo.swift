@@ -5,7 +5,6 @@ internal import OperatorTools
 internal import Releases
 internal import Settings
 internal import SystemPackage
-internal import Wire
 
 extension ProgramDownload {
     /// Saves Hugo's archive for `processor` in a local folder, after comparing it with the release's checksum.

@@ -1,5 +1,4 @@
 internal import ArgumentParser
-internal import ControlAPI
 internal import Deploying
 internal import LinuxPlatform
 internal import OperatorTools

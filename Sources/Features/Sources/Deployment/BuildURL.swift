@@ -1,5 +1,4 @@
 internal import FeatureKit
-internal import Settings
 internal import Wire
 
 extension FeatureContext {

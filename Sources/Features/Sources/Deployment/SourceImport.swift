@@ -1,11 +1,9 @@
 internal import Archives
 internal import ControlAPI
-internal import Deploying
 internal import FeatureKit
 internal import Glibc
 internal import LinuxPlatform
 internal import Releases
-internal import Settings
 internal import Synchronization
 internal import WebServer
 

@@ -2,8 +2,6 @@ internal import ControlAPI
 internal import Deploying
 internal import FeatureKit
 internal import Logging
-internal import Publishing
-internal import Releases
 internal import Settings
 
 /// Writes a worker's log lines and events.

@@ -1,15 +1,10 @@
 internal import ClusterState
-internal import ControlAPI
 internal import Deploying
 internal import FeatureKit
 internal import Homes
 internal import LinuxPlatform
-internal import Logging
-internal import NodeCore
-internal import Releases
 internal import Settings
 internal import Synchronization
-internal import Wire
 
 /// Follows one source on the node that does the work: executes what its `SourceScheduler` decides.
 struct SourceWorker {

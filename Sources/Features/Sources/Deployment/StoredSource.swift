@@ -1,6 +1,5 @@
 internal import ClusterState
 internal import Deploying
-internal import FeatureKit
 internal import JobCoordination
 internal import NodeCore
 internal import Publishing

@@ -1,7 +1,6 @@
 internal import ClusterState
 internal import Deploying
 internal import FeatureKit
-internal import Outside
 internal import Settings
 
 /// The cluster's deploy keys and pinned SSH host keys. They are hidden settings, which cross homes as credentials do.

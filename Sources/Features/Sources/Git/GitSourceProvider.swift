@@ -1,7 +1,5 @@
 internal import Deploying
 internal import FeatureKit
-internal import Outside
-internal import Settings
 
 /// Reads a `[[source]]` that is a git repository, with the cluster's deploy keys and host keys.
 struct GitSourceProvider: SourceProvider {

@@ -8,7 +8,6 @@ internal import Outside
 internal import Publishing
 internal import Releases
 internal import Settings
-internal import Wire
 
 /// The cluster's versions of Hugo. Each is the release of a pseudo host, with Hugo's own archive for each processor.
 ///

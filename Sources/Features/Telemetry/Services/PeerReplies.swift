@@ -1,4 +1,3 @@
-internal import ControlAPI
 internal import FeatureKit
 internal import LinuxPlatform
 internal import Membership

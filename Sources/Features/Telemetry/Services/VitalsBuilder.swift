@@ -1,10 +1,8 @@
 internal import Balancing
 internal import ClusterState
 internal import ControlAPI
-internal import FeatureKit
 internal import Membership
 internal import NodeCore
-internal import Settings
 internal import Wire
 
 /// Builds the vitals report from this node's view of the cluster and the nodes' samples.

@@ -1,7 +1,6 @@
 internal import ArgumentParser
 internal import ControlAPI
 internal import Glibc
-internal import LinuxPlatform
 internal import OperatorTools
 internal import Publishing
 internal import Settings

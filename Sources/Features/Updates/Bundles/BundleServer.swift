@@ -1,5 +1,4 @@
 internal import ControlAPI
-internal import Exchange
 internal import FeatureKit
 internal import Releases
 internal import Synchronization

@@ -7,9 +7,7 @@ internal import Logging
 internal import NodeCore
 internal import Outside
 internal import Releases
-internal import Settings
 internal import Updates
-internal import Wire
 
 /// Gets bundles onto this node: from the owner, from a URL, or from the nodes and homes that have them.
 ///

@@ -1,7 +1,5 @@
-internal import ClusterState
 internal import Membership
 internal import NodeCore
-internal import Outside
 internal import Settings
 internal import Updates
 internal import Wire

@@ -1,5 +1,4 @@
 internal import Alerting
-internal import ClusterState
 internal import FeatureKit
 internal import JobCoordination
 internal import LinuxPlatform

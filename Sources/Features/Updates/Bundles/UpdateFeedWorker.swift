@@ -3,8 +3,6 @@ internal import ControlAPI
 internal import FeatureKit
 internal import LinuxPlatform
 internal import NodeCore
-internal import Outside
-internal import Settings
 internal import Updates
 
 /// The worker's part of `[update] from`: the daily look, and the start of an update in the window.

@@ -1,8 +1,6 @@
 internal import ArgumentParser
-internal import ControlAPI
 internal import Glibc
 internal import OperatorTools
-internal import Settings
 
 struct Update: ParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,5 +1,4 @@
 internal import ArgumentParser
-internal import ControlAPI
 internal import OperatorTools
 internal import Settings
 

@@ -4,7 +4,6 @@ internal import Membership
 internal import NodeCore
 internal import Outside
 internal import Publishing
-internal import Releases
 internal import Settings
 internal import Updates
 internal import Wire

@@ -1,12 +1,10 @@
 internal import ClusterState
-internal import Exchange
 internal import FeatureKit
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
 internal import Updates
 internal import VRRP
-internal import WebServer
 internal import Wire
 
 /// Feeds `Rollout` with this node's view, and executes its actions. It sleeps until a shared record changes, unless an

@@ -2,9 +2,7 @@ internal import Alerting
 internal import ControlAPI
 internal import FeatureKit
 internal import LinuxPlatform
-internal import Membership
 internal import NodeCore
-internal import Outside
 internal import Settings
 internal import Synchronization
 internal import Wire

@@ -1,6 +1,4 @@
-internal import Alerting
 internal import Balancing
-internal import ControlAPI
 package import FeatureKit
 package import Membership
 package import NodeCore

@@ -1,5 +1,3 @@
-internal import Outside
-
 /// Adapts the timeout and the rate of one repeated request to an app's latency.
 struct VisitTiming: Sendable {
     private let isApp: Bool

@@ -1,5 +1,3 @@
-internal import Alerting
-internal import ControlAPI
 package import FeatureKit
 internal import Homes
 internal import LinuxPlatform

@@ -1,4 +1,3 @@
-internal import ControlAPI
 internal import Homes
 internal import Outside
 internal import Wire

@@ -1,4 +1,3 @@
-internal import ControlAPI
 internal import Wire
 
 /// The traffic that peers have reported to this node. It replaces theirs when they are gone or have restarted.

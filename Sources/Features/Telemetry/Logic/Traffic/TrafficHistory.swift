@@ -1,4 +1,3 @@
-internal import ControlAPI
 internal import Wire
 
 /// Samples of the web server's counters over the last day, in less than 200 KB. An idle node keeps none.

@@ -1,5 +1,3 @@
-internal import ControlAPI
-
 /// Adds up the series of several nodes, and estimates percentiles from the sum of their histograms.
 struct TrafficTotals: Sendable {
     /// The index of the histogram's first bucket among the counters.

@@ -1,5 +1,4 @@
 internal import ClusterState
-internal import ControlAPI
 internal import LinuxPlatform
 internal import Wire
 

@@ -1,4 +1,3 @@
-internal import ControlAPI
 internal import NodeCore
 internal import Settings
 internal import Wire
