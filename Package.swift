@@ -36,7 +36,7 @@ let nioSSL: Target.Dependency = .product(name: "NIOSSL", package: "swift-nio-ssl
 /// What every feature may import.
 let featureBase: [Target.Dependency] = [
     "FeatureKit", "JobCoordination", "OperatorTools", "Dashboard", "ControlAPI", "Settings", "Alerting", "Outside",
-    "WebServer", "Homes",
+    "WebServer", "HomeRecords",
     "LinuxPlatform", "NodeCore", "Publishing", "Membership", "Releases", "ClusterState", "Wire", arguments, crypto,
     logging,
 ]
@@ -67,7 +67,9 @@ let features: [Target] = [
     feature(
         "SiteCertificates", folder: "Certificates", dependencies: ["Internet", "Certificates", x509],
         pages: ["index.js", "advice-rules.js", "guide.js", "settings.js"]),
-    feature("DNS", dependencies: ["Internet"], pages: ["index.js", "advice-rules.js", "settings.js"]),
+    feature(
+        "DNS", dependencies: ["Internet", "DNSFailover"], exclude: ["Logic"],
+        pages: ["index.js", "advice-rules.js", "settings.js"]),
     feature(
         "Tunnels", dependencies: ["Internet", "ReverseProxy", "Balancing", system],
         pages: ["index.js", "advice-rules.js", "guide.js", "settings.js"]),
@@ -75,10 +77,10 @@ let features: [Target] = [
     feature("Visitors", dependencies: ["Internet", "Tunnels", "Balancing", nioCore, nioPosix, nioHTTP1, nioSSL]),
     feature("Drill", dependencies: ["Visitors"], pages: ["index.js", "advice-rules.js", "drill.js"]),
     feature(
-        "HomeLinking", folder: "Homes", dependencies: ["Internet", "HomeLink", "Exchange", "ReverseProxy"],
+        "HomeLinking", folder: "Homes", dependencies: ["Internet", "Homes", "HomeLink", "Exchange", "ReverseProxy"],
         exclude: ["Link", "Logic"], pages: ["index.js", "advice-rules.js", "guide.js", "settings.js"]),
     feature(
-        "BackupRestore", folder: "Backups", dependencies: ["Backups", "Exchange", "Archives", system],
+        "BackupRestore", folder: "Backups", dependencies: ["Backups", "Homes", "Exchange", "Archives", system],
         exclude: ["Logic"],
         pages: [
             "index.js", "advice-rules.js", "download.js", "key.js", "page.js", "places.js", "preview.js", "restore.js",
@@ -104,7 +106,7 @@ let layers: [Target] = [
         name: "bramble",
         dependencies: [
             "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "Alerting", "ClusterState", "Wire", system,
-            "Deploying", "FeatureList", "FeatureKit", "Registry", arguments,
+            "FeatureList", "FeatureKit", "Registry", arguments,
         ],
         swiftSettings: small,
         // Swift exports every function, so none can be left out. Nobody links to this program.
@@ -113,9 +115,9 @@ let layers: [Target] = [
         name: "BrambleDaemon",
         dependencies: [
             "Dashboard", "ControlAPI", "Settings", "WebServer", "ReverseProxy", "HTTPCore", "Certificates", "Exchange",
-            "Outside", "HomeLink", "LinuxPlatform", "Homes", "NodeCore", "Publishing", "Membership",
+            "Outside", "LinuxPlatform", "HomeRecords", "NodeCore", "Publishing", "Membership",
             "VRRP", "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Alerting", "Wire", logging, lifecycle,
-            signals, "Deploying", "SiteRules", "FeatureKit",
+            signals, "SiteRules", "FeatureKit",
         ], path: "Sources/Daemon",
         swiftSettings: small),
     .target(
@@ -125,7 +127,7 @@ let layers: [Target] = [
         name: "FeatureKit",
         dependencies: [
             "OperatorTools", "Dashboard", "ControlAPI", "Settings", "Alerting", "Registry", "JobCoordination",
-            "Outside", "WebServer", "Certificates", "Exchange", "Membership", "Publishing", "Homes", "DHCP",
+            "Outside", "WebServer", "Certificates", "Exchange", "Membership", "Publishing", "HomeRecords", "DHCP",
             "ReverseProxy", "Balancing",
             "LinuxPlatform", "NodeCore", "Releases", "SiteRules", "ClusterState", "Wire", arguments, logging,
         ], path: "Sources/Admin/FeatureKit", swiftSettings: small),
@@ -133,8 +135,8 @@ let layers: [Target] = [
         name: "OperatorTools",
         dependencies: [
             "ControlAPI", "Settings", "Outside", "WebServer", "ReverseProxy", "Exchange", "LinuxPlatform", "NodeCore",
-            "Publishing", "Membership", "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Homes",
-            "Alerting", "Wire", "Deploying", "Registry",
+            "Publishing", "Membership", "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "HomeRecords",
+            "Alerting", "Wire", "Registry",
             crypto, arguments,
             system, subprocess,
         ], path: "Sources/Admin/OperatorTools",
@@ -148,14 +150,16 @@ let layers: [Target] = [
         ], path: "Sources/Admin/Dashboard",
         swiftSettings: small),
     .target(
-        name: "JobCoordination", dependencies: ["Homes", "ClusterState", "Wire"], path: "Sources/Admin/JobCoordination",
+        name: "JobCoordination", dependencies: ["HomeRecords", "ClusterState", "Wire"],
+        path: "Sources/Admin/JobCoordination",
         swiftSettings: small),
     .target(name: "Registry", path: "Sources/Admin/Registry", swiftSettings: small),
     .target(name: "CDashboardPages", path: "Sources/Admin/CDashboardPages", exclude: ["web", "jsconfig.json"]),
     .target(
         name: "ControlAPI",
         dependencies: [
-            "Settings", "LinuxPlatform", "NodeCore", "Publishing", "Archives", "Releases", "ClusterState", "Homes",
+            "Settings", "LinuxPlatform", "NodeCore", "Publishing", "Archives", "Releases", "ClusterState",
+            "HomeRecords",
             "Alerting", "Wire", "Registry",
             crypto, system,
         ], path: "Sources/Admin/ControlAPI",
@@ -163,22 +167,24 @@ let layers: [Target] = [
     .target(
         name: "Settings",
         dependencies: [
-            "LinuxPlatform", "Homes", "NodeCore", "Membership", "DHCP", "Balancing", "ClusterState", "Alerting", "Wire",
-            "Deploying", "Publishing", "SiteRules", crypto,
+            "LinuxPlatform", "HomeRecords", "NodeCore", "Membership", "DHCP", "Balancing", "ClusterState", "Alerting",
+            "Wire",
+            "Publishing", "SiteRules", crypto,
             system, "CTOML", "Registry",
         ], path: "Sources/Admin/Settings",
         swiftSettings: small),
     .target(
         name: "Outside",
         dependencies: [
-            "LinuxPlatform", "Homes", "Wire", "CExpat", crypto, httpClient, nioCore, nioPosix, nioHTTP1,
+            "LinuxPlatform", "HomeRecords", "Wire", "CExpat", crypto, httpClient, nioCore, nioPosix, nioHTTP1,
             nioSSL,
         ], path: "Sources/Platform/Outside",
         swiftSettings: small),
     .target(
         name: "HomeLink",
         dependencies: [
-            "Exchange", "Homes", "Releases", "Wire", crypto, logging, nioCore, nioPosix, nioHTTP1, nioSSL, nioTLS,
+            "Exchange", "Homes", "HomeRecords", "Releases", "Wire", crypto, logging, nioCore, nioPosix, nioHTTP1,
+            nioSSL, nioTLS,
             .product(name: "NIOWebSocket", package: "swift-nio"),
         ], path: "Sources/Features/Homes/Link",
         swiftSettings: small),
@@ -211,24 +217,30 @@ let layers: [Target] = [
         name: "Updates", dependencies: ["ClusterState", "Wire"], path: "Sources/Features/Updates/Logic",
         swiftSettings: simulated),
     .target(
-        name: "Backups", dependencies: ["Homes", "Publishing", "Releases", "ClusterState", "Wire", crypto],
+        name: "Backups", dependencies: ["HomeRecords", "Publishing", "Releases", "ClusterState", "Wire", crypto],
         path: "Sources/Features/Backups/Logic",
         swiftSettings: small),
     .target(
         name: "Deploying",
         dependencies: [
-            "JobCoordination", "Homes", "Publishing", "Releases", "SiteRules", "ClusterState", "Wire", crypto,
+            "JobCoordination", "HomeRecords", "Publishing", "Releases", "SiteRules", "ClusterState", "Wire", crypto,
         ],
         path: "Sources/Features/Sources/Logic",
         swiftSettings: small),
     .target(
-        name: "Homes", dependencies: ["Alerting", "Publishing", "Releases", "ClusterState", "Wire", crypto],
+        name: "Homes", dependencies: ["HomeRecords", "Publishing", "Releases", "ClusterState", "Wire", crypto],
         path: "Sources/Features/Homes/Logic",
+        swiftSettings: simulated),
+    .target(
+        name: "DNSFailover", dependencies: ["Alerting", "HomeRecords", "Wire"], path: "Sources/Features/DNS/Logic",
         swiftSettings: simulated),
     .target(
         name: "Alerting", dependencies: ["Registry", "Membership", "ClusterState", "Wire"],
         path: "Sources/Admin/Alerting",
         swiftSettings: small),
+    .target(
+        name: "HomeRecords", dependencies: ["Publishing", "Releases", "ClusterState", "Wire", crypto],
+        path: "Sources/Core/HomeRecords", swiftSettings: simulated),
     .target(
         name: "NodeCore",
         dependencies: ["Publishing", "Membership", "VRRP", "DHCP", "Releases", "Balancing", "ClusterState", "Wire"],
@@ -279,11 +291,11 @@ let tests: [Target] = [
         path: "Tests/Platform/OutsideTests",
         swiftSettings: standard),
     .testTarget(
-        name: "HomesTests", dependencies: ["Homes", "Publishing", "Releases", "ClusterState", "Wire"],
+        name: "HomesTests", dependencies: ["Homes", "HomeRecords", "Publishing", "Releases", "ClusterState", "Wire"],
         path: "Tests/Features/HomesTests",
         swiftSettings: standard),
     .testTarget(
-        name: "JobCoordinationTests", dependencies: ["JobCoordination", "Homes", "ClusterState", "Wire"],
+        name: "JobCoordinationTests", dependencies: ["JobCoordination", "HomeRecords", "ClusterState", "Wire"],
         path: "Tests/Admin/JobCoordinationTests", swiftSettings: standard),
     .testTarget(
         name: "AlertsTests",
@@ -294,7 +306,8 @@ let tests: [Target] = [
     .testTarget(
         name: "InternetTests",
         dependencies: [
-            "Internet", "CTestStartup", "OperatorTools", "ControlAPI", "Outside", "LinuxPlatform", "Homes", "Wire",
+            "Internet", "CTestStartup", "OperatorTools", "ControlAPI", "Outside", "LinuxPlatform", "HomeRecords",
+            "Wire",
         ], path: "Tests/Features/InternetTests", swiftSettings: standard),
     .testTarget(
         name: "DNSTests", dependencies: ["DNS", "CTestStartup", "OperatorTools", "ControlAPI"],
@@ -326,7 +339,8 @@ let tests: [Target] = [
         dependencies: ["DeploySources", "CTestStartup", "Deploying", "ControlAPI", "Settings", "ClusterState", "Wire"],
         path: "Tests/Features/DeploySourcesTests", swiftSettings: standard),
     .testTarget(
-        name: "DeployingTests", dependencies: ["Deploying", "Publishing", "Homes", "Releases", "ClusterState", "Wire"],
+        name: "DeployingTests",
+        dependencies: ["Deploying", "Publishing", "HomeRecords", "Releases", "ClusterState", "Wire"],
         path: "Tests/Features/DeployingTests",
         swiftSettings: standard),
     .testTarget(
@@ -353,17 +367,20 @@ let tests: [Target] = [
         name: "UpdateSimulationTests", dependencies: ["Updates", "ClusterState", "Wire"],
         path: "Tests/Features/UpdateSimulationTests", swiftSettings: simulated),
     .testTarget(
-        name: "DNSSimulationTests", dependencies: ["Alerting", "Homes", "Wire"],
+        name: "DNSSimulationTests", dependencies: ["Alerting", "DNSFailover", "HomeRecords", "Wire"],
         path: "Tests/Features/DNSSimulationTests", swiftSettings: simulated),
     .testTarget(
         name: "HomeLinkingTests",
         dependencies: [
-            "HomeLinking", "CTestStartup", "FeatureKit", "Homes", "JobCoordination", "Alerting", "Settings", "NodeCore",
+            "HomeLinking", "CTestStartup", "FeatureKit", "Homes", "HomeRecords", "JobCoordination", "Alerting",
+            "Settings", "NodeCore",
             "Publishing", "ClusterState", "Wire",
         ], path: "Tests/Features/HomeLinkingTests", swiftSettings: standard),
     .testTarget(
         name: "HomeLinkTests",
-        dependencies: ["TestSupport", "HomeLink", "Exchange", "LinuxPlatform", "Homes", "Releases", "Wire"],
+        dependencies: [
+            "TestSupport", "HomeLink", "Exchange", "LinuxPlatform", "Homes", "HomeRecords", "Releases", "Wire",
+        ],
         path: "Tests/Features/HomeLinkTests",
         swiftSettings: standard),
     .testTarget(
@@ -422,7 +439,8 @@ let tests: [Target] = [
     .testTarget(
         name: "SiteCertificatesTests",
         dependencies: [
-            "SiteCertificates", "CTestStartup", "Alerting", "Homes", "Outside", "ClusterState", "Wire", crypto, x509,
+            "SiteCertificates", "CTestStartup", "Alerting", "Homes", "HomeRecords", "Outside", "ClusterState", "Wire",
+            crypto, x509,
         ],
         path: "Tests/Features/SiteCertificatesTests", swiftSettings: standard),
     .testTarget(
@@ -477,7 +495,7 @@ let tests: [Target] = [
             "Certificates",
             "Exchange",
             "LinuxPlatform",
-            "NodeCore", "Publishing", "DHCP", "Releases", "ClusterState", "Homes", "Alerting", "Wire",
+            "NodeCore", "Publishing", "DHCP", "Releases", "ClusterState", "HomeRecords", "Alerting", "Wire",
         ], path: "Tests/Admin/OperatorToolsTests",
         exclude: ["Status/Snapshots"], swiftSettings: standard),
     .testTarget(
@@ -540,7 +558,7 @@ let decoders: [Target.Dependency] = [
     "BackupRestore", "Telemetry", "Maintenance", "Backups", "Deploying", "Updates", "Cards", "Internet",
     "SiteCertificates", "Drill", "DNS",
     "SiteRules", "Certificates", "ClusterState", "ReverseProxy", "HTTPCore", "Outside", "HomeLink", "Homes",
-    "HomeLinking",
+    "HomeLinking", "HomeRecords", "DNSFailover",
     "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "WebServer", "Exchange", "LinuxPlatform", "NodeCore",
     "Dashboard",
     "Publishing", "Membership", "VRRP", "DHCP", "Archives", "Releases", "Balancing", "Alerting", "Wire", nioCore,

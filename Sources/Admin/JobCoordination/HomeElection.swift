@@ -1,5 +1,5 @@
 public import ClusterState
-public import Homes
+public import HomeRecords
 public import Wire
 
 /// Picks the working home, which runs sources and mirrors for all: the first full home that is linked and can run them.

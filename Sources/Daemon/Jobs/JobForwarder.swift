@@ -1,6 +1,6 @@
 internal import ControlAPI
 internal import FeatureKit
-internal import Homes
+internal import HomeRecords
 internal import Membership
 internal import NodeCore
 internal import Wire

@@ -1,7 +1,7 @@
 internal import ClusterState
 internal import ControlAPI
 internal import FeatureKit
-internal import Homes
+internal import HomeRecords
 internal import JobCoordination
 internal import NodeCore
 internal import ServiceLifecycle

@@ -1,7 +1,7 @@
 internal import Alerting
 internal import ClusterState
 internal import FeatureKit
-internal import Homes
+internal import HomeRecords
 internal import NodeCore
 internal import Wire
 

@@ -5,8 +5,8 @@ internal import Internet
 
 /// Dynamic DNS, and DNS failover between homes.
 ///
-/// `DNSWorker` runs the state machine `Failover` of `Homes`, and shares a `DNSReport` with all nodes. Certificates use
-/// the provider too, so `[dns]` is in `Settings`, and the providers' clients are in `Outside`.
+/// `DNSWorker` runs the state machine of `DNSFailover`, and shares a `DNSReport` with all nodes. Certificates use the
+/// provider too, so `[dns]` is in `Settings`, and the providers' clients are in `Outside`.
 package enum DNSFeature: Feature {
     package static let name = "dns"
     package static var dependencies: [any Feature.Type] { [InternetFeature.self] }

@@ -1,5 +1,6 @@
 internal import ClusterState
-internal import Homes
+internal import DNSFailover
+internal import HomeRecords
 internal import Membership
 internal import NodeCore
 internal import Settings
@@ -24,7 +25,7 @@ struct DNSInputs: Equatable, Sendable {
     var hasWork: Bool { dns.hasProvider && (!dns.names.isEmpty || ownName != nil) }
 
     /// This home's name in `dns.home_names`.
-    var ownName: String? { dns.homeNames[homes?.own.name ?? HomeEditor.defaultName] }
+    var ownName: String? { dns.homeNames[homes?.own.name ?? Home.defaultName] }
 
     /// This home and the others that have the credentials, preferred one first.
     private var orderedHomes: [Home] {
@@ -38,7 +39,7 @@ struct DNSInputs: Equatable, Sendable {
     /// The warning about names in the settings that no home has. A single home may list homes that are yet to join,
     /// unless that leaves it without any name.
     var unknownHomesWarning: String? {
-        let known = homes.map { ($0.others + [$0.own]).map(\.name) } ?? [HomeEditor.defaultName]
+        let known = homes.map { ($0.others + [$0.own]).map(\.name) } ?? [Home.defaultName]
         let unknown = Set(dns.homes + dns.homeNames.keys).subtracting(known).sorted()
         guard !unknown.isEmpty, homes?.others.isEmpty == false || !hasWork else { return nil }
         return
@@ -54,7 +55,7 @@ struct DNSInputs: Equatable, Sendable {
         let own = homes?.own.id ?? recorded.min() ?? HomeID(node.session.node.high)
         let ordered = orderedHomes
         var settings = FailoverSettings(own: own, homes: ordered.isEmpty ? [own] : ordered.map(\.id), names: dns.names)
-        settings.homeNames[own] = HomeEditor.defaultName
+        settings.homeNames[own] = Home.defaultName
         for home in (homes?.list.all ?? []) + ordered { settings.homeNames[home.id] = home.name }
         settings.formerIDs = Set(recorded + node.members.map { HomeID($0.id.high) })
         settings.removed = Set((homes?.list.all ?? []).filter(\.isRemoved).map(\.id))

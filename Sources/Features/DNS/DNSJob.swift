@@ -1,7 +1,8 @@
 internal import Alerting
 internal import ControlAPI
+internal import DNSFailover
 internal import FeatureKit
-internal import Homes
+internal import HomeRecords
 internal import NodeCore
 internal import Synchronization
 internal import Wire

@@ -1,7 +1,8 @@
 internal import Alerting
 internal import ClusterState
 internal import ControlAPI
-internal import Homes
+internal import DNSFailover
+internal import HomeRecords
 internal import NodeCore
 internal import Settings
 internal import Wire

@@ -1,7 +1,8 @@
 internal import Alerting
 internal import ClusterState
+internal import DNSFailover
 internal import FeatureKit
-internal import Homes
+internal import HomeRecords
 internal import LinuxPlatform
 internal import Logging
 internal import Membership

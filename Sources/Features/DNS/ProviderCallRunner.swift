@@ -1,5 +1,6 @@
+internal import DNSFailover
 internal import FeatureKit
-internal import Homes
+internal import HomeRecords
 internal import Outside
 internal import Settings
 internal import Wire

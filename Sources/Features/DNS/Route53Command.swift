@@ -1,6 +1,7 @@
 internal import ControlAPI
+internal import DNSFailover
 internal import FeatureKit
-internal import Homes
+internal import HomeRecords
 internal import Outside
 internal import Settings
 internal import Wire

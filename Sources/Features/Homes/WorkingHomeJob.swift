@@ -2,6 +2,7 @@ internal import Alerting
 internal import ClusterState
 internal import FeatureKit
 internal import HomeLink
+internal import HomeRecords
 internal import Homes
 internal import JobCoordination
 internal import LinuxPlatform

@@ -3,7 +3,7 @@ internal import ArgumentParser
 package import ControlAPI
 package import FeatureKit
 internal import Glibc
-internal import Homes
+internal import HomeRecords
 package import OperatorTools
 package import Settings
 package import Wire

@@ -1,6 +1,7 @@
 internal import ControlAPI
 internal import Deploying
 internal import Glibc
+internal import Settings
 
 /// Checks that this node has the programs that the cluster's repositories need. Any node can become the one that builds.
 enum SourceChecks {

@@ -1,5 +1,5 @@
+import HomeRecords
 import JobCoordination
-import Homes
 import Testing
 import Wire
 

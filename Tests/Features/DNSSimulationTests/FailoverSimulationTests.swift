@@ -2,7 +2,8 @@ import Glibc
 import Testing
 import Wire
 
-@testable import Homes
+@testable import DNSFailover
+@testable import HomeRecords
 
 /// `make simulate-failover` sets `FAILOVER_SEEDS` for another number of seeds, or `FAILOVER_SEED` for one with its log.
 struct FailoverSimulationTests {

@@ -2,7 +2,8 @@ import Alerting
 import Testing
 import Wire
 
-@testable import Homes
+@testable import DNSFailover
+@testable import HomeRecords
 
 /// Single faults, in the simulator's virtual time.
 struct FailoverTests {

@@ -2,7 +2,8 @@ import Alerting
 import Testing
 import Wire
 
-@testable import Homes
+@testable import DNSFailover
+@testable import HomeRecords
 
 /// Names that fail at the provider while others work.
 struct FailureIsolationTests {

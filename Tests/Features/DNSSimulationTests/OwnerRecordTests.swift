@@ -1,7 +1,8 @@
 import Testing
 import Wire
 
-@testable import Homes
+@testable import DNSFailover
+@testable import HomeRecords
 
 struct OwnerRecordTests {
     /// Stored at DNS providers, so every later version must read it.

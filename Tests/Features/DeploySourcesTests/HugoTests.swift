@@ -1,5 +1,7 @@
-import Deploying
+import Settings
 import Testing
+
+@testable import DeploySources
 
 @Suite struct HugoTests {
     @Test(arguments: [

@@ -1,4 +1,5 @@
 import HomeLink
+import HomeRecords
 import Homes
 import Testing
 import Wire

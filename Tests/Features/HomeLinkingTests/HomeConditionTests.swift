@@ -1,6 +1,7 @@
 import Alerting
 import ClusterState
 import FeatureKit
+import HomeRecords
 import Homes
 import JobCoordination
 import Publishing

@@ -2,7 +2,7 @@ import ClusterState
 import Testing
 
 @testable import HomeLinking
-@testable import Homes
+@testable import HomeRecords
 
 struct SharedCredentialsTests {
     @Test("the tunnel this-home counts as received only if another home has written it", arguments: [1, 2] as [UInt64])

@@ -1,5 +1,5 @@
 import ControlAPI
-import Homes
+import HomeRecords
 import OperatorTools
 import Testing
 

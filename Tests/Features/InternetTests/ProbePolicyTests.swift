@@ -1,7 +1,8 @@
+import HomeRecords
 import Testing
 import Wire
 
-@testable import Homes
+@testable import Internet
 
 struct ProbePolicyTests {
     private func allows(_ address: String, link: String? = nil) throws -> Bool {

@@ -1,5 +1,6 @@
 import Alerting
 import ClusterState
+import HomeRecords
 import Homes
 import Testing
 import Wire

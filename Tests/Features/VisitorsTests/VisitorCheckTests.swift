@@ -1,7 +1,7 @@
 import Alerting
 import ControlAPI
 import FeatureKit
-import Homes
+import HomeRecords
 import Outside
 import Settings
 import Testing

@@ -1,7 +1,8 @@
 import Alerting
 import Wire
 
-@testable import Homes
+@testable import HomeRecords
+@testable import DNSFailover
 
 extension FuzzTarget {
     /// Runs the state machine of one of two homes for a minute, in which every read returns `texts`.

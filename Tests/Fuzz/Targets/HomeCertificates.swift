@@ -1,6 +1,6 @@
 import ClusterState
 import HomeLink
-import Homes
+import HomeRecords
 import Wire
 
 @testable import SiteCertificates

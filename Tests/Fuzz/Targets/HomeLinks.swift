@@ -1,4 +1,5 @@
 import ClusterState
+import HomeRecords
 import Homes
 import Wire
 

@@ -3,6 +3,7 @@ import Publishing
 import Releases
 import Wire
 
+@testable import HomeRecords
 @testable import Homes
 
 /// What linked homes send each other about their settings and releases.

@@ -1,4 +1,4 @@
-import Homes
+import HomeRecords
 import Wire
 
 @testable import Internet

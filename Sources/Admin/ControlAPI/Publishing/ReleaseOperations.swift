@@ -1,5 +1,5 @@
 package import ClusterState
-internal import Homes
+internal import HomeRecords
 package import Wire
 
 extension QueryParameter {

@@ -1,5 +1,5 @@
 package import ClusterState
-package import Homes
+package import HomeRecords
 internal import JobCoordination
 package import Wire
 

@@ -1,4 +1,4 @@
-package import Homes
+package import HomeRecords
 
 /// Exchanges requests with the linked homes.
 ///

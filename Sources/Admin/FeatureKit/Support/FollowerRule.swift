@@ -1,6 +1,6 @@
 package import ClusterState
 package import ControlAPI
-package import Homes
+package import HomeRecords
 internal import Settings
 
 extension Home {

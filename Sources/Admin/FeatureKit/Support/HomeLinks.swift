@@ -1,5 +1,5 @@
 package import ClusterState
-package import Homes
+package import HomeRecords
 internal import LinuxPlatform
 package import Synchronization
 package import Wire

@@ -1,5 +1,4 @@
 internal import ControlAPI
-internal import Deploying
 internal import Glibc
 internal import LinuxPlatform
 public import Settings

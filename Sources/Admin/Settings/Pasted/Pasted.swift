@@ -1,4 +1,4 @@
-internal import Homes
+internal import HomeRecords
 internal import Wire
 
 /// Converts names and addresses as people type or paste them to the form that is stored.

@@ -1,4 +1,4 @@
-internal import Homes
+internal import HomeRecords
 package import Wire
 
 /// The parts of an HTTP URL whose scheme may be missing.

@@ -1,5 +1,5 @@
 public import Balancing
-internal import Homes
+internal import HomeRecords
 public import Wire
 
 extension Configuration {

@@ -1,5 +1,3 @@
-internal import Deploying
-
 extension Configuration.Git {
     /// Reports a build command without a folder.
     func validateBuild(_ reader: inout SettingReader) {

@@ -1,4 +1,4 @@
-internal import Wire
+package import Wire
 
 /// One entry of the list of homes.
 public struct Home: Hashable, Sendable, Identifiable {
@@ -28,12 +28,16 @@ public struct Home: Hashable, Sendable, Identifiable {
         let invitation: String
         /// Seconds since 1970; 0 if the inviter's clock wasn't set.
         public let time: UInt64
+
+        package init(invitation: String, time: UInt64) { (self.invitation, self.time) = (invitation, time) }
     }
 
     /// The maximum number of addresses of a home.
     public static let maxAddressCount = 4
     /// The maximum length of a name, in bytes.
     public static let maxNameLength = 32
+    /// The name of a first home that nobody has named.
+    public static let defaultName = "home"
 
     /// The ID, which follows from the public key.
     public let id: HomeID
@@ -50,7 +54,7 @@ public struct Home: Hashable, Sendable, Identifiable {
     /// Whether the home still belongs to the list.
     public internal(set) var membership = Membership.active
     /// How the home has joined; nil for the first home.
-    public internal(set) var admission: Admission?
+    public package(set) var admission: Admission?
     /// The number of changes of the name.
     var nameVersion: UInt32 = 0
     /// The number of changes of the addresses.
@@ -135,5 +139,7 @@ extension ByteReader {
     }
 
     /// A role from a later version gets the fewest rights.
-    mutating func readRole() throws(DecodeError) -> Home.Role { Home.Role(rawValue: try readInteger()) ?? .follower }
+    package mutating func readRole() throws(DecodeError) -> Home.Role {
+        Home.Role(rawValue: try readInteger()) ?? .follower
+    }
 }

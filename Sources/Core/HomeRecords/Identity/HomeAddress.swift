@@ -49,7 +49,7 @@ public struct HomeAddress: Hashable, Sendable, CustomStringConvertible {
 }
 
 extension ByteWriter {
-    mutating func writeAddresses(_ addresses: [HomeAddress]) {
+    package mutating func writeAddresses(_ addresses: [HomeAddress]) {
         writeInteger(UInt8(min(addresses.count, Home.maxAddressCount)))
         for address in addresses.prefix(Home.maxAddressCount) { writeString(address.description) }
     }
@@ -64,7 +64,7 @@ extension ByteWriter {
 }
 
 extension ByteReader {
-    mutating func readAddresses() throws(DecodeError) -> [HomeAddress] {
+    package mutating func readAddresses() throws(DecodeError) -> [HomeAddress] {
         let count = try readInteger(UInt8.self)
         guard count <= Home.maxAddressCount else { throw .badValue }
         var addresses: [HomeAddress] = []
@@ -75,13 +75,13 @@ extension ByteReader {
         return addresses
     }
 
-    mutating func readHomeName() throws(DecodeError) -> String {
+    package mutating func readHomeName() throws(DecodeError) -> String {
         let name = try readString()
         guard Home.isValidName(name) else { throw .badValue }
         return name
     }
 
-    mutating func readPublicKey() throws(DecodeError) -> [UInt8] { Array(try readBytes(HomeIdentity.keySize)) }
+    package mutating func readPublicKey() throws(DecodeError) -> [UInt8] { Array(try readBytes(HomeIdentity.keySize)) }
 
     mutating func readSection() throws(DecodeError) -> ByteReader {
         let count = try readInteger(UInt16.self)

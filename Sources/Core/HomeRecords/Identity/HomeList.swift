@@ -1,4 +1,4 @@
-internal import Wire
+package import Wire
 
 /// All homes that were ever linked, as a state-based CRDT. Removed homes stay in it, so that no copy brings them back.
 public struct HomeList: Hashable, Sendable {
@@ -44,12 +44,12 @@ public struct HomeList: Hashable, Sendable {
     public subscript(id: HomeID) -> Home? { active.first { $0.id == id } ?? entries[id] }
 
     /// The position for a home that joins now.
-    var nextPosition: UInt32 { min(entries.values.map(\.position).max() ?? 0, .max - 1) + 1 }
+    package var nextPosition: UInt32 { min(entries.values.map(\.position).max() ?? 0, .max - 1) + 1 }
 
     /// Adds a home, or merges its entry.
     ///
     /// Each part of a split cluster may have accepted the same code. All homes that used it after the first are removed.
-    mutating func insert(_ home: Home) {
+    package mutating func insert(_ home: Home) {
         entries[home.id, default: home].merge(home)
         for later in users(ofCodeOf: home).dropFirst() { advance(later.id, to: .removed) }
     }
@@ -63,14 +63,14 @@ public struct HomeList: Hashable, Sendable {
     }
 
     /// Gives a home another name.
-    mutating func rename(_ id: HomeID, to name: String, at time: UInt32 = 0) {
+    package mutating func rename(_ id: HomeID, to name: String, at time: UInt32 = 0) {
         guard var home = entries[id] else { return }
         (home.name, home.nameVersion) = (name, Self.version(after: home.nameVersion, at: time))
         entries[id] = home
     }
 
     /// Gives a home other addresses.
-    mutating func setAddresses(of id: HomeID, to addresses: [HomeAddress], at time: UInt32 = 0) {
+    package mutating func setAddresses(of id: HomeID, to addresses: [HomeAddress], at time: UInt32 = 0) {
         guard var home = entries[id], home.addresses != addresses else { return }
         (home.addresses, home.addressVersion) = (addresses, Self.version(after: home.addressVersion, at: time))
         entries[id] = home
@@ -82,13 +82,13 @@ public struct HomeList: Hashable, Sendable {
     }
 
     /// Removes a home, or records that its removal is known on both sides.
-    mutating func advance(_ id: HomeID, to membership: Home.Membership) { entries[id]?.advance(to: membership) }
+    package mutating func advance(_ id: HomeID, to membership: Home.Membership) { entries[id]?.advance(to: membership) }
 
     /// Merges the list that a home has sent, as far as that home may change anything.
     ///
     /// A follow-only home may leave and may change its own addresses. Everything else in its list is ignored, because it
     /// could have made that up. A removed home may only confirm its removal.
-    mutating func merge(_ other: HomeList, from sender: HomeID) {
+    package mutating func merge(_ other: HomeList, from sender: HomeID) {
         guard let known = entries[sender] else { return }
         if !known.isRemoved, !known.followsOnly {
             for home in other.all where entries[home.id] != nil || entries.count < Self.maxMergedCount { insert(home) }
@@ -102,7 +102,7 @@ public struct HomeList: Hashable, Sendable {
 }
 
 extension ByteWriter {
-    mutating func writeHomeList(_ list: HomeList) {
+    package mutating func writeHomeList(_ list: HomeList) {
         let homes = list.all
         writeInteger(UInt16(clamping: homes.count))
         for home in homes { writeHome(home) }
@@ -110,7 +110,7 @@ extension ByteWriter {
 }
 
 extension ByteReader {
-    mutating func readHomeList() throws(DecodeError) -> HomeList {
+    package mutating func readHomeList() throws(DecodeError) -> HomeList {
         let count = try readInteger(UInt16.self)
         guard count <= 2 * HomeList.maxMergedCount else { throw .badValue }
         var homes: [Home] = []

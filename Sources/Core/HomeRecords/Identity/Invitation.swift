@@ -1,12 +1,12 @@
 internal import Crypto
-internal import Wire
+package import Wire
 
 /// The secret of an invitation code. Whoever has it may join once.
 public struct InvitationSecret: Hashable, Sendable, CustomStringConvertible {
     /// The size in bytes.
     public static let size = 16
 
-    let bytes: [UInt8]
+    package let bytes: [UInt8]
 
     /// Creates a secret from ``size`` random bytes.
     public init(_ bytes: [UInt8]) { self.bytes = bytes }
@@ -40,7 +40,7 @@ public struct Invitation: Hashable, Sendable {
     /// How long the code works, in seconds.
     public let lifetime: UInt32
     /// The home that has used the code. Only that home may present it again, in case it missed the reply.
-    public internal(set) var usedBy: HomeID?
+    public package(set) var usedBy: HomeID?
 
     /// Creates an unused invitation.
     public init(
@@ -63,7 +63,14 @@ public struct PendingJoin: Hashable, Sendable {
     /// The addresses of this home.
     public let addresses: [HomeAddress]
     /// Whether a command waits for the inviter to dial. Only then does this home accept the code on a connection.
-    var isWaiting: Bool
+    package var isWaiting: Bool
+
+    package init(
+        identity: HomeIdentity, secret: InvitationSecret, inviterKey: [UInt8], addresses: [HomeAddress], isWaiting: Bool
+    ) {
+        (self.identity, self.secret, self.inviterKey) = (identity, secret, inviterKey)
+        (self.addresses, self.isWaiting) = (addresses, isWaiting)
+    }
 }
 
 extension ByteWriter {
@@ -85,7 +92,7 @@ extension ByteWriter {
 }
 
 extension ByteReader {
-    mutating func readSecret() throws(DecodeError) -> InvitationSecret {
+    package mutating func readSecret() throws(DecodeError) -> InvitationSecret {
         InvitationSecret(Array(try readBytes(InvitationSecret.size)))
     }
 

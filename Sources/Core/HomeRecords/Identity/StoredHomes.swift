@@ -17,11 +17,11 @@ internal import Wire
 /// `OWN` is this home's ID. So if two parts of a split cluster each create an identity, their lists don't mix.
 public struct StoredHomes: Hashable, Sendable {
     /// This home and the others; nil until a command has named this home.
-    public internal(set) var linked: LinkedHomes?
+    public package(set) var linked: LinkedHomes?
     /// This home's invitations, sorted by ID.
-    public internal(set) var invitations: [Invitation] = []
+    public package(set) var invitations: [Invitation] = []
     /// The join that has started.
-    public internal(set) var pendingJoin: PendingJoin?
+    public package(set) var pendingJoin: PendingJoin?
 
     /// Reads the entries among a cluster's settings. Damaged and unknown ones are ignored.
     public init(_ values: SettingValues = [:]) {

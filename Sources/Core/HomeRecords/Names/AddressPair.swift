@@ -22,5 +22,5 @@ public struct AddressPair: Hashable, Sendable, CustomStringConvertible {
     public var description: String { all.map(\.description).joined(separator: " and ") }
 
     /// Whether the pair has an address of the same version as `address`.
-    func hasVersion(of address: IPAddress) -> Bool { (address.isIPv4 ? ipv4 : ipv6) != nil }
+    package func hasVersion(of address: IPAddress) -> Bool { (address.isIPv4 ? ipv4 : ipv6) != nil }
 }

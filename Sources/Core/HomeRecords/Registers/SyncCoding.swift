@@ -1,7 +1,7 @@
 internal import ClusterState
 internal import Publishing
-internal import Releases
-internal import Wire
+package import Releases
+package import Wire
 
 /// The limits of a setting from another home. They are those of `bramble config`.
 private enum SettingLimits {
@@ -150,7 +150,7 @@ extension ByteReader {
         receipt.order = try? CausalStamp(from: &self)
     }
 
-    mutating func readReleaseID() throws(DecodeError) -> ReleaseID {
+    package mutating func readReleaseID() throws(DecodeError) -> ReleaseID {
         guard let id = ReleaseID(bytes: Array(try readBytes(32))) else { throw .badValue }
         return id
     }

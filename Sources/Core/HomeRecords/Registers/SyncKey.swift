@@ -24,7 +24,7 @@ public enum SyncKey: Hashable, Comparable, Sendable {
     public static func site(_ host: HostName?) -> SyncKey { host.map(hostedSite) ?? .mainSite }
 
     /// Returns the key of a site's release that lost in a home.
-    static func superseded(_ host: HostName?, in home: HomeID) -> SyncKey {
+    package static func superseded(_ host: HostName?, in home: HomeID) -> SyncKey {
         host.map { .supersededHosted($0, home) } ?? .supersededMain(home)
     }
 
@@ -51,13 +51,15 @@ public enum SyncKey: Hashable, Comparable, Sendable {
     }
 
     /// The path that the key makes private while it has a value.
-    var protectedPath: String? { setting.flatMap { $0.isProtection && $0.parts.count >= 2 ? $0.parts[1] : nil } }
+    package var protectedPath: String? {
+        setting.flatMap { $0.isProtection && $0.parts.count >= 2 ? $0.parts[1] : nil }
+    }
 
     /// Whether the key makes a path private, or keeps it closed in some releases.
-    var restrictsPages: Bool { protectedPath != nil || setting?.isClosedPagesEntry == true }
+    package var restrictsPages: Bool { protectedPath != nil || setting?.isClosedPagesEntry == true }
 
     /// Whether a value wins over a concurrent removal, which would open pages or delete a release.
-    var isAddWins: Bool { isSite || setting?.isProtectedArea == true }
+    package var isAddWins: Bool { isSite || setting?.isProtectedArea == true }
 
     /// Whether the key names a token's slot.
     var isToken: Bool { tokenSlot != nil }
@@ -99,7 +101,7 @@ public enum SyncValue: Hashable, Sendable {
 
 extension SyncValue? {
     /// Identifies the value; 0 for none. It leaves out a release's time and origin.
-    var fingerprint: UInt64 {
+    package var fingerprint: UInt64 {
         switch self {
         case nil: 0
         case .text(let text): Checksum64.of(text.utf8) | 1

@@ -1,4 +1,4 @@
-internal import ClusterState
+package import ClusterState
 internal import Publishing
 public import Releases
 
@@ -8,21 +8,21 @@ public import Releases
 /// has advanced since. So every node computes the same stamp, also for changes that no worker has seen.
 public struct SyncReceipt: Hashable, Sendable {
     /// The entry's stamp.
-    var stamp: SyncStamp
+    package var stamp: SyncStamp
     /// The fingerprint of the entry's value.
-    var fingerprint: UInt64
+    package var fingerprint: UInt64
     /// The register's revision once the home has the value.
-    var revision: UInt64
+    package var revision: UInt64
     /// The entry's value, unless it is a setting. Those are stored in the same write as their receipt.
-    var value: SyncValue?
+    package var value: SyncValue?
     /// The entry's place in the order.
-    var order: CausalStamp?
+    package var order: CausalStamp?
     /// The register's place once the home has the value, if that is known. It is later than `order` if the value has
     /// replaced one that only this home had. Unlike `revision`, it means the same on a card that was off.
     var localTime: HybridTime?
 
     /// Creates the receipt for an entry.
-    init(_ entry: SyncEntry, of key: SyncKey, revision: UInt64, localTime: HybridTime? = nil) {
+    package init(_ entry: SyncEntry, of key: SyncKey, revision: UInt64, localTime: HybridTime? = nil) {
         self.init(
             stamp: entry.stamp, fingerprint: entry.value.fingerprint, revision: revision,
             value: key.setting == nil ? entry.value : nil)
@@ -37,25 +37,34 @@ public struct SyncReceipt: Hashable, Sendable {
 /// One register as the home's own stores have it.
 public struct SyncRegister: Hashable, Sendable {
     /// The value in force; nil if there is none.
-    var value: SyncValue?
+    package var value: SyncValue?
     /// Increases with every change of the value in this home. It comes from the change's or the release's number.
-    var revision: UInt64 = 0
+    package var revision: UInt64
     /// The last entry that the home has taken; nil if there was none.
-    var receipt: SyncReceipt?
+    package var receipt: SyncReceipt?
     /// Whether the nodes are switching to another release.
-    var isChanging = false
+    package var isChanging: Bool
     /// The place of the value in force in this home's order of changes.
-    var order: CausalStamp?
+    package var order: CausalStamp?
     /// Whether `order` is an estimate for a change by an older version, which other homes can't compare.
-    var isEstimated = false
+    var isEstimated: Bool
     /// Whether the receipt is for a token that this home has revoked.
     var isRevoked = false
+
+    /// Creates a register; by default one that was never written.
+    package init(
+        value: SyncValue? = nil, revision: UInt64 = 0, receipt: SyncReceipt? = nil, isChanging: Bool = false,
+        order: CausalStamp? = nil, isEstimated: Bool = false
+    ) {
+        (self.value, self.revision, self.receipt) = (value, revision, receipt)
+        (self.isChanging, self.order, self.isEstimated) = (isChanging, order, isEstimated)
+    }
 
     /// The place of the value in force, unless it is an estimate.
     var exactOrder: CausalStamp? { isEstimated ? nil : order }
 
     /// Whether nothing has changed the register since it took the receipt's value.
-    var isAsReceived: Bool {
+    package var isAsReceived: Bool {
         guard let receipt, matchesReceipt else { return false }
         guard let time = receipt.localTime, let exactOrder else { return revision <= receipt.revision }
         return exactOrder.time == time
@@ -65,14 +74,14 @@ public struct SyncRegister: Hashable, Sendable {
     var matchesReceipt: Bool { receipt?.fingerprint == value.fingerprint }
 
     /// Whether the receipt's value isn't in force yet, or never will be because the worker stopped in between.
-    func isIncomplete(_ key: SyncKey) -> Bool {
+    package func isIncomplete(_ key: SyncKey) -> Bool {
         if let time = receipt?.localTime, let exactOrder, exactOrder.time > time { return false }
         return key.setting == nil && !matchesReceipt && revision < receipt?.revision ?? 0
     }
 
     /// Returns the register's entry.
     /// - Parameter author: This home; nil if it may not write.
-    func entry(_ key: SyncKey, author: HomeID?) -> SyncEntry {
+    package func entry(_ key: SyncKey, author: HomeID?) -> SyncEntry {
         if let receipt, isIncomplete(key) || isAsReceived || author == nil && (matchesReceipt || isRevoked) {
             return SyncEntry(
                 value: key.setting == nil ? receipt.value : value, stamp: receipt.stamp, order: receipt.order)
@@ -96,31 +105,31 @@ public struct SyncUpdate: Hashable, Sendable {
     /// The new entry.
     public let entry: SyncEntry
     /// The register that the update was computed from. The update is void once the register has changed.
-    let basis: SyncRegister
+    package let basis: SyncRegister
     /// Whether the value in force changes. Otherwise only the receipt does.
-    public internal(set) var changesValue: Bool
+    public package(set) var changesValue: Bool
     /// Whether the update makes private pages public.
-    public internal(set) var opensPages = false
+    public package(set) var opensPages = false
     /// The updates to store together with this one: the record of a release that it supersedes.
-    var companions: [SyncUpdate] = []
+    package var companions: [SyncUpdate] = []
     /// The place that the value gets in this home. If nil, a changed value gets that of a new change.
     private(set) var localOrder: CausalStamp?
 
-    init(_ key: SyncKey, _ entry: SyncEntry, basis: SyncRegister?) {
+    package init(_ key: SyncKey, _ entry: SyncEntry, basis: SyncRegister?) {
         (self.key, self.entry, self.basis) = (key, entry, basis ?? SyncRegister())
         changesValue = self.basis.value.fingerprint != entry.value.fingerprint
     }
 
     /// Creates an update that keeps the entry's place, unless that wouldn't win in this home.
     /// - Parameter isConflict: Whether the value in force has lost unseen, which the local order then shows.
-    init(_ key: SyncKey, _ entry: SyncEntry, replacing own: SyncEntry, isConflict: Bool, basis: SyncRegister?) {
+    package init(_ key: SyncKey, _ entry: SyncEntry, replacing own: SyncEntry, isConflict: Bool, basis: SyncRegister?) {
         self.init(key, entry, basis: basis)
         guard let order = entry.order, !key.isSuperseded, changesValue || order.time != own.order?.time else { return }
         localOrder = basis?.order.map { (isConflict ? order : order.including($0)).raised(above: $0) } ?? order
     }
 
     /// Dates an older version's write if its age is known, so that it doesn't win over later work on a card that is off.
-    mutating func estimateOrder(isOwnWrite: Bool) {
+    package mutating func estimateOrder(isOwnWrite: Bool) {
         let time = entry.value?.release.flatMap { $0.isTimeKnown ? $0.time : nil }
         guard changesValue, key.setting != nil || key.isSite && entry.value != nil, isOwnWrite || time != nil else {
             return

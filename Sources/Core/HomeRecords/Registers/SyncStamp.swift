@@ -1,4 +1,4 @@
-internal import ClusterState
+package import ClusterState
 
 /// Orders the writes of one register for homes of older versions, and the writes that those have made.
 ///
@@ -32,13 +32,13 @@ public struct SyncStamp: Hashable, Sendable {
     public var isShared: Bool { counter > 0 }
 
     /// Returns the stamp of a write that follows this one.
-    func advanced(by steps: UInt64 = 1, in home: HomeID) -> SyncStamp {
+    package func advanced(by steps: UInt64 = 1, in home: HomeID) -> SyncStamp {
         let next = min((seen.values.max() ?? 0) + min(steps, Self.maxCounter), Self.maxCounter)
         return SyncStamp(counter: next, home: home, seen: seen.merging([home: next]) { $1 })
     }
 
     /// Returns this stamp, with the writes that another one includes.
-    func including(_ other: SyncStamp) -> SyncStamp {
+    package func including(_ other: SyncStamp) -> SyncStamp {
         SyncStamp(counter: counter, home: home, seen: seen.merging(other.seen, uniquingKeysWith: max))
     }
 
@@ -56,12 +56,16 @@ public struct SyncEntry: Hashable, Sendable {
     /// The stamp of the write.
     public let stamp: SyncStamp
     /// The place that the write got when it was made; nil if an older version has made or relayed it.
-    var order: CausalStamp?
+    package var order: CausalStamp?
+
+    package init(value: SyncValue?, stamp: SyncStamp, order: CausalStamp? = nil) {
+        (self.value, self.stamp, self.order) = (value, stamp, order)
+    }
 
     /// Returns the entry that replaces this one after a merge; nil if this one stays.
     ///
     /// Of two concurrent entries, only the losing side merges. So that side always finds out that it has lost.
-    func merging(_ other: SyncEntry, of key: SyncKey) -> SyncEntry? {
+    package func merging(_ other: SyncEntry, of key: SyncKey) -> SyncEntry? {
         let (merged, losesByStamp) = (other.stamp.including(stamp), losesByStamp(against: other, of: key))
         guard let order, let theirs = other.order, order.time != theirs.time, !key.isSuperseded else {
             let isSameWrite =
@@ -81,7 +85,7 @@ public struct SyncEntry: Hashable, Sendable {
     }
 
     /// Whether this entry's author knew of the other entry.
-    func includes(_ other: SyncEntry) -> Bool {
+    package func includes(_ other: SyncEntry) -> Bool {
         other.order.flatMap { other.value == nil ? order?.includesAll(of: $0) : order?.includes($0) }
             ?? stamp.includesWrite(of: other.stamp)
     }

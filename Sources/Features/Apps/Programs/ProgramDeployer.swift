@@ -1,7 +1,7 @@
 internal import Balancing
 internal import FeatureKit
 internal import Glibc
-internal import Homes
+internal import HomeRecords
 internal import LinuxPlatform
 internal import Logging
 internal import Publishing

@@ -2,7 +2,7 @@ internal import Balancing
 internal import ClusterState
 internal import ControlAPI
 internal import FeatureKit
-internal import Homes
+internal import HomeRecords
 internal import Membership
 internal import NodeCore
 internal import Publishing

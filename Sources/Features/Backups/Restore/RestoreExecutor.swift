@@ -3,6 +3,7 @@ internal import ClusterState
 internal import ControlAPI
 internal import FeatureKit
 internal import Glibc
+internal import HomeRecords
 internal import Homes
 internal import JobCoordination
 internal import LinuxPlatform

@@ -2,7 +2,7 @@ internal import Backups
 internal import ClusterState
 internal import ControlAPI
 internal import FeatureKit
-internal import Homes
+internal import HomeRecords
 internal import NodeCore
 internal import Settings
 internal import Wire

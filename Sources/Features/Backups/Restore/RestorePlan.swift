@@ -1,6 +1,7 @@
 internal import Backups
 internal import ClusterState
 internal import FeatureKit
+internal import HomeRecords
 internal import Homes
 internal import NodeCore
 internal import Publishing

@@ -2,6 +2,7 @@ internal import Backups
 internal import ClusterState
 internal import ControlAPI
 internal import FeatureKit
+internal import HomeRecords
 internal import Homes
 internal import NodeCore
 internal import Publishing

@@ -1,4 +1,4 @@
-internal import Homes
+internal import HomeRecords
 internal import Wire
 
 /// A request about certificates to another home. The response lists the homes that have done what it asks.

@@ -1,5 +1,5 @@
 internal import ClusterState
-internal import Homes
+internal import HomeRecords
 internal import Wire
 
 /// What a home tells the others about its certificate. They keep it in a shared record, for `status` on every node.

@@ -1,5 +1,5 @@
 internal import ClusterState
-internal import Homes
+internal import HomeRecords
 internal import Wire
 
 /// The HTTP-01 challenges of another home's order, which all nodes of this home answer.

@@ -1,6 +1,6 @@
 internal import ClusterState
 internal import FeatureKit
-internal import Homes
+internal import HomeRecords
 internal import Settings
 
 /// Gets the HTTP-01 challenges of an order to all nodes of the other homes, because a name may lead to any of them.

@@ -1,6 +1,6 @@
 internal import ClusterState
 internal import FeatureKit
-internal import Homes
+internal import HomeRecords
 internal import Logging
 internal import Settings
 

@@ -1,3 +1,4 @@
+public import HomeRecords
 public import Wire
 
 /// Dynamic DNS and DNS failover for one home, as a state machine without sockets or clocks.

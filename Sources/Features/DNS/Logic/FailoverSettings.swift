@@ -1,3 +1,4 @@
+public import HomeRecords
 public import Wire
 
 /// What one run of ``Failover`` works with. When any of it changes, a new state machine starts.

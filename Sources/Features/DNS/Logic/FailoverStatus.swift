@@ -1,4 +1,5 @@
 public import Alerting
+public import HomeRecords
 public import Wire
 
 /// Where one name points, as far as this home knows.

@@ -1,6 +1,7 @@
 internal import ClusterState
 internal import ControlAPI
 internal import FeatureKit
+internal import HomeRecords
 internal import Homes
 internal import LinuxPlatform
 internal import Logging
@@ -112,7 +113,7 @@ struct HomeRequestHandler {
     }
 
     private func rename(_ name: String?, to newName: String) async throws(HomeProblem) -> HomeRequest.Output {
-        let oldName = name ?? context.links.linked?.own.name ?? HomeEditor.defaultName
+        let oldName = name ?? context.links.linked?.own.name ?? Home.defaultName
         try await context.store.change { try $0.rename(name, to: newName) }
         let dns = context.view.configuration.dns
         let isInSettings = oldName != newName && (dns.homes.contains(oldName) || dns.homeNames[oldName] != nil)

@@ -1,5 +1,6 @@
 internal import ClusterState
 internal import FeatureKit
+internal import HomeRecords
 internal import Homes
 internal import LinuxPlatform
 internal import Logging

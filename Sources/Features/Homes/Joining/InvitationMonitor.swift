@@ -1,5 +1,6 @@
 internal import FeatureKit
 internal import HomeLink
+internal import HomeRecords
 internal import Homes
 
 /// On the worker, ends invitations and joins when they expire, and dials the invited homes that can't dial this one.

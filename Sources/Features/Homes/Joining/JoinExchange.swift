@@ -2,6 +2,7 @@ internal import ClusterState
 internal import ControlAPI
 internal import FeatureKit
 internal import HomeLink
+internal import HomeRecords
 internal import Homes
 internal import Logging
 

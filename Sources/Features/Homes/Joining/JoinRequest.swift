@@ -1,3 +1,4 @@
+internal import HomeRecords
 internal import Homes
 
 /// An invitation code as a person has pasted it, checked before the daemon gets it.

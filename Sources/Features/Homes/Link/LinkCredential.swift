@@ -1,4 +1,4 @@
-public import Homes
+public import HomeRecords
 
 /// Who the dialing side claims to be. It is the PSK identity of the inner TLS, and so selects the key.
 public enum LinkCredential: Hashable, Sendable {

@@ -1,6 +1,6 @@
 internal import Exchange
 internal import Glibc
-public import Homes
+public import HomeRecords
 internal import NIOCore
 internal import NIOHTTP1
 internal import NIOPosix

@@ -1,4 +1,4 @@
-internal import Homes
+internal import HomeRecords
 internal import NIOCore
 internal import NIOPosix
 

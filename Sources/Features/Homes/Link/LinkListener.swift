@@ -1,5 +1,5 @@
 internal import Exchange
-public import Homes
+public import HomeRecords
 internal import NIOCore
 internal import NIOHTTP1
 internal import NIOPosix

@@ -1,4 +1,5 @@
-public import Homes
+public import HomeRecords
+internal import Homes
 internal import Synchronization
 
 /// Requests and responses in both directions, on a link's `requests` channel.

@@ -1,5 +1,6 @@
 internal import FeatureKit
 internal import HomeLink
+internal import HomeRecords
 internal import Homes
 internal import Logging
 internal import Synchronization

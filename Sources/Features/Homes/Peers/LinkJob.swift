@@ -5,7 +5,7 @@ internal import Dashboard
 internal import Exchange
 internal import FeatureKit
 internal import HomeLink
-internal import Homes
+internal import HomeRecords
 internal import LinuxPlatform
 internal import NodeCore
 internal import ReverseProxy

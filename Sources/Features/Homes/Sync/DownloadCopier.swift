@@ -1,6 +1,7 @@
 internal import ClusterState
 internal import Exchange
 internal import FeatureKit
+internal import HomeRecords
 internal import Homes
 internal import Membership
 internal import NodeCore

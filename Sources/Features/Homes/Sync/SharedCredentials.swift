@@ -1,5 +1,5 @@
 internal import ClusterState
-internal import Homes
+internal import HomeRecords
 internal import Settings
 
 /// A home's credentials, with the homes in which they were set.

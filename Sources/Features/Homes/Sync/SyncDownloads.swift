@@ -1,6 +1,6 @@
 internal import FeatureKit
 internal import HomeLink
-internal import Homes
+internal import HomeRecords
 internal import LinuxPlatform
 internal import Publishing
 internal import Releases

@@ -1,3 +1,4 @@
+internal import HomeRecords
 internal import Homes
 internal import Publishing
 internal import Releases

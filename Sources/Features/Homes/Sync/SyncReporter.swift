@@ -1,6 +1,7 @@
 internal import ClusterState
 internal import FeatureKit
 internal import HomeLink
+internal import HomeRecords
 internal import Homes
 internal import Logging
 internal import Membership

@@ -1,5 +1,5 @@
 internal import ControlAPI
-internal import Homes
+internal import HomeRecords
 internal import Settings
 internal import Wire
 

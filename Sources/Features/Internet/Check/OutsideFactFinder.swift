@@ -1,5 +1,5 @@
 internal import FeatureKit
-internal import Homes
+internal import HomeRecords
 internal import Membership
 internal import NodeCore
 internal import Outside
@@ -20,7 +20,7 @@ struct OutsideFactFinder: Sendable {
     init(name: HostName?, monitor: PublicAddressMonitor, _ context: any FeatureContext) {
         (self.context, view, self.monitor) = (context, context.node.view, monitor)
         let configuration = view.configuration
-        let home = context.homes.linked?.own.name ?? HomeEditor.defaultName
+        let home = context.homes.linked?.own.name ?? Home.defaultName
         let ownName = configuration.dns.homeNames[home].flatMap { HostName($0) }
         // Wildcards aren't host names.
         let names =

@@ -1,4 +1,4 @@
-internal import Homes
+internal import HomeRecords
 
 /// What the daemon has found out for `bramble check --outside`. The command draws the conclusions.
 struct OutsideFacts: Codable, Hashable, Sendable {

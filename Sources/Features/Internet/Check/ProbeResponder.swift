@@ -1,5 +1,5 @@
 internal import FeatureKit
-internal import Homes
+internal import HomeRecords
 internal import LinuxPlatform
 internal import Outside
 internal import Synchronization

@@ -1,18 +1,19 @@
-public import Wire
+internal import HomeRecords
+internal import Wire
 
 /// Decides which probes this home sends for another one.
-public struct ProbePolicy: Sendable {
+struct ProbePolicy: Sendable {
     /// The max number of requests from one home in a minute.
-    public static let maxRequestsPerMinute = 10
+    static let maxRequestsPerMinute = 10
 
     /// The times of each home's requests in the last minute.
     private var recent: [HomeID: [Instant]] = [:]
 
     /// Creates a policy that has seen no request.
-    public init() {}
+    init() {}
 
     /// Counts a request, and returns whether it is within the home's rate limit.
-    public mutating func admit(from home: HomeID, at now: Instant) -> Bool {
+    mutating func admit(from home: HomeID, at now: Instant) -> Bool {
         recent = recent.mapValues { $0.filter { now < $0.advanced(by: .seconds(60)) } }.filter { !$0.value.isEmpty }
         guard recent[home, default: []].count < Self.maxRequestsPerMinute else { return false }
         recent[home, default: []].append(now)
@@ -26,7 +27,7 @@ public struct ProbePolicy: Sendable {
     /// - Parameters:
     ///   - linkAddress: The address from which the home has dialled this one; nil if it isn't known.
     ///   - ownAddresses: The addresses of this node and this home.
-    public static func allows(_ address: IPAddress, of home: Home, linkAddress: IPAddress?, ownAddresses: [IPAddress])
+    static func allows(_ address: IPAddress, of home: Home, linkAddress: IPAddress?, ownAddresses: [IPAddress])
         -> Bool
     {
         // Providers give a home a /56, or at times a /48 of which the first /56 is used.

@@ -1,6 +1,6 @@
 internal import Alerting
 internal import FeatureKit
-internal import Homes
+internal import HomeRecords
 internal import LinuxPlatform
 internal import Logging
 internal import Settings

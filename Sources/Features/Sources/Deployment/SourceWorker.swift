@@ -1,7 +1,7 @@
 internal import ClusterState
 internal import Deploying
 internal import FeatureKit
-internal import Homes
+internal import HomeRecords
 internal import LinuxPlatform
 internal import Settings
 internal import Synchronization

@@ -1,5 +1,6 @@
 internal import Deploying
 internal import FeatureKit
+internal import Settings
 
 /// Reads a `[[source]]` that is a git repository, with the cluster's deploy keys and host keys.
 struct GitSourceProvider: SourceProvider {

@@ -1,7 +1,9 @@
+internal import Settings
+
 /// What the configuration files of a repository say about Hugo.
 ///
 /// They are TOML, YAML, JSON and shell scripts, so this compares words instead of parsing each format.
-public struct HugoProject: Sendable {
+struct HugoProject: Sendable {
     private let files: [String: String]
     private let prefix: String
 
@@ -16,18 +18,18 @@ public struct HugoProject: Sendable {
     private static let foreignHosts = [".github.io", ".gitlab.io", ".netlify.app", ".pages.dev", ".vercel.app"]
 
     /// Looks at the project in `folder`. `files` has texts by path, and the paths of folders end with a slash.
-    public init(_ files: [String: String], folder: String) {
+    init(_ files: [String: String], folder: String) {
         (self.files, prefix) = (files, folder.isEmpty ? "" : folder + "/")
     }
 
     /// Whether the folder has the sources of a Hugo site. Zola has `config.toml` and `content/`, too.
-    public var isSite: Bool {
+    var isSite: Bool {
         !configuration.isEmpty && files[prefix + "templates/"] == nil && setting("base_url") == nil
             && ["content/", "themes/", "layouts/", "archetypes/"].contains { files[prefix + $0] != nil }
     }
 
     /// The build command. It overrides a `baseURL` that can't lead to this cluster.
-    public var command: String {
+    var command: String {
         let host = setting("baseurl")?.split(separator: "/").first?.lowercased() ?? ""
         let isForeign =
             ["example.org", "example.com"].contains(host) || Self.foreignHosts.contains { host.hasSuffix($0) }
@@ -35,10 +37,10 @@ public struct HugoProject: Sendable {
     }
 
     /// The folder that Hugo writes.
-    public var outputFolder: String { setting("publishdir") ?? "public" }
+    var outputFolder: String { setting("publishdir") ?? "public" }
 
     /// The version that the repository pins, or else the highest that it allows. A minimum pins nothing.
-    public var version: HugoVersion? {
+    var version: HugoVersion? {
         func texts(_ names: [String]) -> [String] { names.compactMap { files[prefix + $0] ?? files[$0] } }
         let workflows = files.keys.filter { $0.contains("/workflows/") }.sorted()
         var words = texts(Self.versionFiles).flatMap(Self.words)

@@ -1,7 +1,7 @@
 internal import ControlAPI
 internal import Exchange
 internal import FeatureKit
-internal import Homes
+internal import HomeRecords
 internal import Membership
 internal import NodeCore
 internal import Releases

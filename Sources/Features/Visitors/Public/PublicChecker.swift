@@ -1,5 +1,5 @@
 package import FeatureKit
-internal import Homes
+internal import HomeRecords
 internal import LinuxPlatform
 internal import Membership
 package import NodeCore

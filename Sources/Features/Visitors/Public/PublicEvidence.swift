@@ -1,4 +1,4 @@
-internal import Homes
+internal import HomeRecords
 internal import Outside
 internal import Wire
 

@@ -1,4 +1,4 @@
-internal import Homes
+internal import HomeRecords
 
 /// Domain names as text: lower case, without the final dot. The root is the empty string.
 public enum DNSName {

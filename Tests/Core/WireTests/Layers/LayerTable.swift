@@ -10,27 +10,23 @@ struct Layer: Sendable {
     var butNot: Set<String> = []
     /// Modules that are no layer of ours.
     var others: Set<String> = []
-    /// Whether it is a feature's target. Only `FeatureList` and other features may import that.
-    var isFeature = false
+
+    /// Whether it is one of a feature's targets. Only `FeatureList` and other features may import that.
+    var isFeature: Bool { folder.hasPrefix("Features/") && name != "FeatureList" }
 
     /// A feature's target. What is in its folder `Logic` must be pure.
     static func feature(_ name: String, folder: String? = nil, others: Set<String> = []) -> Layer {
         Layer(
             name: name, folder: "Features/" + (folder ?? name),
-            others: others.union(["ArgumentParser", "Crypto", "Glibc", "Logging", "Synchronization"]), isFeature: true)
+            others: others.union(["ArgumentParser", "Crypto", "Glibc", "Logging", "Synchronization"]))
     }
-
-    /// The logic of features whose other parts are still in the daemon and in `Admin`.
-    static let unmovedFeatures: Set<String> = [
-        "Backups", "Deploying", "HomeLink", "Homes", "Updates",
-    ]
 
     static let table = [
         Layer(
             name: "bramble", folder: "bramble",
             others: ["ArgumentParser", "Glibc", "Logging", "Synchronization", "SystemPackage"]),
         Layer(
-            name: "BrambleDaemon", folder: "Daemon", butNot: ["OperatorTools", "FeatureList", "Updates"],
+            name: "BrambleDaemon", folder: "Daemon", butNot: ["OperatorTools", "FeatureList"],
             others: ["Glibc", "Logging", "ServiceLifecycle", "Synchronization", "UnixSignals"]),
         Layer(name: "FeatureList", folder: "Features/List"),
         .feature("Cards", others: ["CYAML", "Subprocess", "SystemPackage"]),
@@ -52,7 +48,7 @@ struct Layer: Sendable {
         .feature("Telemetry"),
         .feature("BackupRestore", folder: "Backups", others: ["SystemPackage"]),
         Layer(
-            name: "FeatureKit", folder: "Admin/FeatureKit", butNot: unmovedFeatures.subtracting(["Homes"]),
+            name: "FeatureKit", folder: "Admin/FeatureKit",
             others: ["ArgumentParser", "Glibc", "Logging", "Synchronization"]),
         Layer(
             name: "OperatorTools", folder: "Admin/OperatorTools",
@@ -76,7 +72,7 @@ struct Layer: Sendable {
             others: ["CTOML", "Crypto", "FoundationEssentials", "Glibc", "Synchronization", "SystemPackage"]),
         Layer(
             name: "Outside", folder: "Platform/Outside",
-            butNot: ["HomeLink", "WebServer", "ReverseProxy", "Exchange", "Alerting", "NodeCore"],
+            butNot: ["WebServer", "ReverseProxy", "Exchange", "Alerting", "NodeCore"],
             others: [
                 "AsyncHTTPClient", "CExpat", "Crypto", "FoundationEssentials", "Glibc", "NIOCore", "NIOHTTP1",
                 "NIOPosix", "NIOSSL", "Synchronization",
@@ -126,8 +122,12 @@ struct Layer: Sendable {
         Layer(
             name: "Homes", folder: "Features/Homes/Logic", isPure: true, butNot: ["NodeCore", "Archives"],
             others: ["Crypto"]),
+        Layer(name: "DNSFailover", folder: "Features/DNS/Logic", isPure: true, butNot: ["NodeCore", "Archives"]),
         Layer(name: "Alerting", folder: "Admin/Alerting", isPure: true, butNot: ["NodeCore", "Archives"]),
         Layer(name: "Registry", folder: "Admin/Registry", others: ["Synchronization"]),
+        Layer(
+            name: "HomeRecords", folder: "Core/HomeRecords", isPure: true, butNot: ["NodeCore", "Archives"],
+            others: ["Crypto"]),
         Layer(name: "NodeCore", folder: "Core/NodeCore", isPure: true, butNot: ["Archives"]),
         Layer(
             name: "Publishing", folder: "Core/Publishing", isPure: true,

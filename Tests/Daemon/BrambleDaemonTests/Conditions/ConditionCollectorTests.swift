@@ -3,7 +3,7 @@ import Balancing
 import ClusterState
 import Deploying
 import FeatureKit
-import Homes
+import HomeRecords
 import JobCoordination
 import LinuxPlatform
 import Logging

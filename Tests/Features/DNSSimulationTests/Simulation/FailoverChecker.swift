@@ -1,6 +1,7 @@
 import Wire
 
-@testable import Homes
+@testable import DNSFailover
+@testable import HomeRecords
 
 /// Checks a run against what is true in the world, which the homes can't see.
 final class FailoverChecker {

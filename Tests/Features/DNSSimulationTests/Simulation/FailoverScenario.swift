@@ -1,6 +1,7 @@
 import Wire
 
-@testable import Homes
+@testable import DNSFailover
+@testable import HomeRecords
 
 /// One seeded run: random faults, then a time without new ones, then the checks.
 final class FailoverScenario {

@@ -1,6 +1,7 @@
 import Wire
 
-@testable import Homes
+@testable import DNSFailover
+@testable import HomeRecords
 
 /// Homes, the lines between them and a DNS provider, in virtual time. The same seed gives the same run.
 final class FailoverWorld {

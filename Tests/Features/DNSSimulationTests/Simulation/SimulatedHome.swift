@@ -1,6 +1,7 @@
 import Wire
 
-@testable import Homes
+@testable import DNSFailover
+@testable import HomeRecords
 
 /// A home with its line, its router and its workers.
 struct SimulatedHome {

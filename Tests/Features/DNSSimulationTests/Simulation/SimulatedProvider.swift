@@ -1,6 +1,7 @@
 import Wire
 
-@testable import Homes
+@testable import DNSFailover
+@testable import HomeRecords
 
 /// A DNS provider with atomic batches and rate limits like Route 53's and Cloudflare's together.
 struct SimulatedProvider {

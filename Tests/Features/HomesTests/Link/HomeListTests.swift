@@ -2,6 +2,7 @@ import ClusterState
 import Testing
 import Wire
 
+@testable import HomeRecords
 @testable import Homes
 
 @Suite("The list of homes")

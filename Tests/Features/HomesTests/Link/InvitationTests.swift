@@ -1,3 +1,4 @@
+import HomeRecords
 import Homes
 import Testing
 import Wire

@@ -3,6 +3,7 @@ import Releases
 import Testing
 import Wire
 
+@testable import HomeRecords
 @testable import Homes
 
 /// A home that has joined, while it still serves what it had before.

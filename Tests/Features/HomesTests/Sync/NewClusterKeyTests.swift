@@ -1,6 +1,7 @@
 import ClusterState
 import Testing
 
+@testable import HomeRecords
 @testable import Homes
 
 @Suite("A home that gets a new cluster key")

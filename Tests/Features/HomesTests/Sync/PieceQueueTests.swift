@@ -1,6 +1,7 @@
 import Testing
 import Wire
 
+@testable import HomeRecords
 @testable import Homes
 
 struct PieceQueueTests {

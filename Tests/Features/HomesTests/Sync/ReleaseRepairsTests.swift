@@ -3,6 +3,7 @@ import Releases
 import Testing
 import Wire
 
+@testable import HomeRecords
 @testable import Homes
 
 struct ReleaseRepairsTests {

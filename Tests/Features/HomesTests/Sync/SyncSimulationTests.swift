@@ -4,6 +4,7 @@ import Releases
 import Testing
 import Wire
 
+@testable import HomeRecords
 @testable import Homes
 @testable import Publishing
 

@@ -3,6 +3,7 @@ import Publishing
 import Testing
 import Wire
 
+@testable import HomeRecords
 @testable import Homes
 
 struct SyncTokenTests {

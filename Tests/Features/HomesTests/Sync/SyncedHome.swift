@@ -2,6 +2,7 @@ import Releases
 import Wire
 
 @testable import ClusterState
+@testable import HomeRecords
 @testable import Homes
 @testable import Publishing
 

@@ -1,3 +1,4 @@
+public import HomeRecords
 public import Wire
 
 /// What a home tells the others over the link: its addresses, its state, and the results of its probes.

@@ -1,3 +1,4 @@
+internal import HomeRecords
 internal import Wire
 
 /// What a home knows apart from the DNS records: its own state, its probes, and the reports of the others.

@@ -1,3 +1,4 @@
+public import HomeRecords
 public import Wire
 
 /// An address to probe as a visitor would.

@@ -1,3 +1,4 @@
+internal import HomeRecords
 internal import Wire
 
 /// Dynamic DNS and failover for providers that can only set addresses: DuckDNS and dyndns2.

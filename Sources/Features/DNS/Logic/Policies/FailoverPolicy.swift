@@ -1,3 +1,4 @@
+internal import HomeRecords
 internal import Wire
 
 /// Decides what a home does about its names.

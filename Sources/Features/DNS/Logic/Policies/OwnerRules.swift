@@ -1,3 +1,4 @@
+internal import HomeRecords
 internal import Wire
 
 /// What the home does that has the names: it follows its addresses, answers challenges, keeps the list of reachable

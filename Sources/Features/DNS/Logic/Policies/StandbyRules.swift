@@ -1,3 +1,4 @@
+internal import HomeRecords
 internal import Wire
 
 /// What a home does while another one has the names: it probes that home, challenges it, and takes over.

@@ -1,3 +1,4 @@
+internal import HomeRecords
 internal import Wire
 
 /// Failover with the DNS provider as the witness.

@@ -1,3 +1,4 @@
+internal import HomeRecords
 internal import Wire
 
 /// Keeps two workers of one home from overwriting each other's addresses in turn. Each node has its own IPv6 address, so

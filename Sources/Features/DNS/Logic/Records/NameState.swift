@@ -1,3 +1,4 @@
+internal import HomeRecords
 internal import Wire
 
 /// What a home knows about the records of one name, and whether they are Bramble's to change.

@@ -1,3 +1,4 @@
+public import HomeRecords
 internal import Wire
 
 /// The TXT value that says which home a name points to. The homes change it by compare-and-swap, which makes the DNS

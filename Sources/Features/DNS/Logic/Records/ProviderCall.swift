@@ -1,3 +1,4 @@
+public import HomeRecords
 public import Wire
 
 /// One call to the DNS provider.

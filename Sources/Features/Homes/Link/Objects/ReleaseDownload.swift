@@ -1,4 +1,5 @@
-public import Homes
+public import HomeRecords
+internal import Homes
 public import Releases
 
 /// Why a release hasn't come from another home.

@@ -1,4 +1,6 @@
-/// The changes that commands and other homes make to ``StoredHomes``.
+public import HomeRecords
+
+/// The changes that commands and other homes make to `StoredHomes`.
 public struct HomeEditor: Sendable {
     /// The state after the changes so far.
     public private(set) var stored: StoredHomes
@@ -6,9 +8,6 @@ public struct HomeEditor: Sendable {
     private let spareIdentity: HomeIdentity
     /// The wall clock in seconds since 1970, which orders concurrent changes.
     private let time: UInt32
-
-    /// The name of a first home that nobody has named.
-    public static let defaultName = "home"
 
     /// Creates an editor. `spareIdentity` must be new and random.
     public init(_ stored: StoredHomes, spareIdentity: HomeIdentity, time: UInt32 = 0) {
@@ -22,7 +21,7 @@ public struct HomeEditor: Sendable {
         -> InvitationCode
     {
         guard Home.isValidName(invitation.name) else { throw .invalidName }
-        let linked = try editableHomes(defaultName: invitation.name == Self.defaultName ? "first" : Self.defaultName)
+        let linked = try editableHomes(defaultName: invitation.name == Home.defaultName ? "first" : Home.defaultName)
         guard !linked.isFollowing else { throw .followsOnly }
         guard !linked.list.active.contains(where: { $0.name == invitation.name }) else {
             throw .nameTaken(invitation.name)
@@ -161,7 +160,7 @@ public struct HomeEditor: Sendable {
 
     /// Returns a linked home; this one for nil.
     private mutating func home(named name: String?) throws(HomeProblem) -> Home {
-        guard let name else { return try editableHomes(defaultName: Self.defaultName).own }
+        guard let name else { return try editableHomes(defaultName: Home.defaultName).own }
         guard names.contains(name), let home = stored.linked?.list.active.first(where: { $0.name == name }) else {
             throw .unknownHome(known: names)
         }

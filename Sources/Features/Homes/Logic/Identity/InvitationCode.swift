@@ -1,4 +1,5 @@
 internal import Crypto
+public import HomeRecords
 internal import Wire
 
 /// The text that a person carries from the inviting home to the invited one. It is a secret.

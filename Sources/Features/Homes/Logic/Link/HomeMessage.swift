@@ -1,3 +1,4 @@
+public import HomeRecords
 public import Wire
 
 /// A message on ``LinkChannel/homes``.

@@ -1,3 +1,4 @@
+public import HomeRecords
 public import Wire
 
 /// When a home dials, and which of two links to the same home it keeps.

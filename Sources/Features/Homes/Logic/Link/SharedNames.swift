@@ -1,3 +1,4 @@
+public import HomeRecords
 public import Wire
 
 /// The host names of the tunnels that all homes run. Such a tunnel prefers the nearest connector, which is the dialer's.

@@ -1,3 +1,5 @@
+internal import HomeRecords
+
 /// Orders updates so that private pages fail closed.
 ///
 /// - A home takes a release only when it has all private paths, closed pages and changes of users that the sender has.

@@ -1,4 +1,5 @@
 internal import ClusterState
+public import HomeRecords
 internal import Publishing
 public import Releases
 internal import Wire

@@ -1,4 +1,5 @@
 internal import ClusterState
+internal import HomeRecords
 internal import Publishing
 internal import Wire
 

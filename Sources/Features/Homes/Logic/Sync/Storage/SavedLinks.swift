@@ -1,4 +1,5 @@
 public import ClusterState
+public import HomeRecords
 public import Publishing
 public import Wire
 

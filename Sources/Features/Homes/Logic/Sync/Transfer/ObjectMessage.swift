@@ -1,3 +1,4 @@
+internal import HomeRecords
 public import Releases
 public import Wire
 

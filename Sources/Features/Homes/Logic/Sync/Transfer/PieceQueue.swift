@@ -1,3 +1,4 @@
+public import HomeRecords
 public import Wire
 
 /// Assigns the pieces of a release's missing objects to the homes that have it.
