@@ -87,7 +87,7 @@ let features: [Target] = [
             "staging.js", "waiting.js",
         ]),
     feature(
-        "SystemUpdates", folder: "Updates", dependencies: ["Updates", "Backups", "Exchange", "VRRP"],
+        "SystemUpdates", folder: "Updates", dependencies: ["Updates", "Exchange", "VRRP"],
         exclude: ["Logic"], pages: ["index.js", "advice-rules.js", "bundle.js", "page.js", "state.js"]),
     feature(
         "DeploySources", folder: "Sources",

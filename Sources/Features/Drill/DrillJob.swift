@@ -5,7 +5,6 @@ internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
 internal import Synchronization
-internal import Visitors
 internal import Wire
 
 /// Starts drills, and replicates their report.
@@ -30,7 +29,7 @@ final class DrillJob: Job, BrowserProbe {
     var routes: [Route] { DrillRoutes.all }
 
     /// Nil for IPv6, which a Content-Security-Policy can't name.
-    var probeURL: String? { visitor.probe.flatMap { $0.address.ip.isIPv4 ? $0.url : nil } }
+    var probeURL: String? { visitor.probeURL }
 
     private func respond(to request: DrillRequest) async throws(Refusal) -> DrillRequest.Output {
         switch request {

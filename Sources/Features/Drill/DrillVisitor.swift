@@ -26,6 +26,9 @@ struct DrillVisitor {
         }
     }
 
+    /// The probe's URL; nil unless its address is IPv4.
+    var probeURL: String? { probe.flatMap { $0.address.ip.isIPv4 ? $0.url : nil } }
+
     func visit(_ address: String, of holder: String) async throws(Refusal) -> String? {
         guard let node = context.node.view.node, let ip = IPAddress(address), node.isFloating(ip),
             let member = node.members.first(where: { $0.id == NodeID(holder) })

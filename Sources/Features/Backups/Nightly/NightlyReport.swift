@@ -1,5 +1,6 @@
 internal import Alerting
 internal import Backups
+internal import JobCoordination
 internal import Settings
 
 /// Derives the status and the conditions of the nightly backup from the shared state.

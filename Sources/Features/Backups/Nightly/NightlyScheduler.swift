@@ -2,6 +2,7 @@ internal import Backups
 internal import ClusterState
 internal import ControlAPI
 internal import FeatureKit
+internal import JobCoordination
 internal import LinuxPlatform
 internal import Membership
 internal import NodeCore

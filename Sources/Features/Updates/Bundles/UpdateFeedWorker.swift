@@ -1,6 +1,6 @@
-internal import Backups
 internal import ControlAPI
 internal import FeatureKit
+internal import JobCoordination
 internal import LinuxPlatform
 internal import NodeCore
 internal import Updates
