@@ -31,6 +31,8 @@ final class MDNSService: Job, NodeObserver, LocalNamePublisher {
     init(_ configuration: Configuration, logger: Logger) {
         self.logger = logger
         apply(configuration)
+        // The control socket can answer before the thread has started.
+        current.withLock { $0 = configuration.floating.publishedName.map { ("\($0).local", .starting) } }
     }
 
     var stopStage: StopStage { .afterWebServer }
