@@ -300,7 +300,8 @@ let tests: [Target] = [
     .testTarget(
         name: "AlertsTests",
         dependencies: [
-            "Alerts", "CTestStartup", "DeploySources", "FeatureKit", "Settings", "Outside", "Alerting", "NodeCore",
+            "Alerts", "CTestStartup", "Apps", "Visitors", "DeploySources", "FeatureKit", "Settings", "Outside",
+            "Alerting", "NodeCore",
             "Membership", "ClusterState", "Wire",
         ], path: "Tests/Features/AlertsTests", swiftSettings: standard),
     .testTarget(

@@ -3,7 +3,9 @@ import Wire
 
 @testable import Alerting
 @testable import Alerts
+@testable import Apps
 @testable import DeploySources
+@testable import Visitors
 
 @Suite("The alerts for a list of conditions")
 struct ConditionAlertTests {
