@@ -65,13 +65,14 @@ final class ReconfigurableServer: Sendable {
         await server.reconfigure(changed)
     }
 
-    /// Polls `condition`, and throws if it stays false for two minutes.
+    /// Polls `condition`, and throws if it stays false. It counts polls, because beside all other tests, one turn on the
+    /// executor can take minutes.
     static func waitUntil(_ condition: () -> Bool) async throws {
-        let deadline = ContinuousClock.now + .seconds(120)
-        while !condition() {
-            guard .now < deadline else { throw Unexpected() }
+        for _ in 0..<24_000 {
+            if condition() { return }
             try await Task.sleep(for: .milliseconds(5))
         }
+        throw Unexpected()
     }
 }
 
