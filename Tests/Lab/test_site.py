@@ -74,8 +74,15 @@ def test_a_node_that_cannot_get_the_site_is_left_behind_and_named(formed):
     assert f"{other.name} isn't serving the site" in " ".join(done.stdout.split()) and done.returncode == 3
     lab.wait_until(lambda: other.status().signal == "cannot_serve", "its own lights say so")
     assert lab.http("/", address=other.address).status == 503
-    fewer = ({"leader_of_fewer"}, {"leader_of_fewer", "member_of_fewer"})
-    lab.wait_until(lambda: {node.status().signal for node in lab.backups(other)} in fewer, "and those of the others")
+
+    def warns(node):
+        status = node.status()
+        # Within seconds, the node's probes find the blocked port. That signal has priority over the missing release.
+        if status.signal == "attention":
+            return any(condition["code"] == "release_port" for condition in status.report["conditions"])
+        return status.signal in ("leader_of_fewer", "member_of_fewer")
+
+    lab.wait_until(lambda: all(warns(node) for node in lab.backups(other)), "and those of the others")
     firewall(other)
     lab.wait_until(lambda: lab.http("/new.html", address=other.address).status == 200, "it has caught up")
     lab.wait_until(lambda: leader.run_command("status", "--socket", leader.socket_path).returncode == 0, "all is well")
