@@ -22,6 +22,8 @@ final class Jobs: SettingsSubscriber {
     let all: [any Job]
     /// The jobs that the node thread calls.
     let observers: [any NodeObserver]
+    /// The job to which the node thread passes the tunnels' reports. It is looked up once, because casts are slow.
+    let connectors: (any ConnectorManager)?
     /// The daemon's own jobs, and then each feature's, in the order of their dependencies.
     private let groups: [(name: String, jobs: Range<Int>)]
     /// Each operation's handler, with its job.
@@ -44,6 +46,7 @@ final class Jobs: SettingsSubscriber {
         let handlers = all.flatMap { job in job.handlers.map { (handler: $0, job: job) } }
         self.handlers = Dictionary(uniqueKeysWithValues: handlers.map { (ObjectIdentifier($0.handler.type), $0) })
         observers = all.compactMap { $0 as? any NodeObserver }
+        connectors = all.first((any ConnectorManager).self)
         (self.all, self.groups, self.context) = (all, groups, context)
         context.daemonState.control.register(handlers.map(\.handler.type))
         let forwarder = JobForwarder(daemonState: context.daemonState)

@@ -58,7 +58,7 @@ extension NodeLoop: ActionExecutor {
             setup.apps.post(.health(reports, of: node, at: ReleasePort.address(forGossip: address)))
         case .removeUpstreams(let node): setup.apps.post(.nodeRemoved(node))
         case .recordPrograms(let programs, let node): setup.apps.post(.programs(programs, of: node))
-        case .recordConnectors(let message, let node): setup.daemonState.connectors?.receive(message, of: node, at: now)
+        case .recordConnectors(let message, let node): setup.jobs.connectors?.receive(message, of: node, at: now)
         case .receiveTelemetry(let bytes, let node) where bytes.first == ConditionGossip.Message.code:
             setup.daemonState.conditionDatagrams.continuation.yield((bytes, node))
         case .receiveTelemetry(let bytes, let node):
@@ -98,7 +98,7 @@ extension NodeLoop: ActionExecutor {
         }
         setup.activator.serveHosts(sites)
         setup.apps.post(.published(hosts))
-        setup.daemonState.connectors?.setPrograms(hosts)
+        setup.jobs.connectors?.setPrograms(hosts)
     }
 
     /// Writes the site replication state to disk in the background, and posts the result to the mailbox.
