@@ -29,14 +29,6 @@ package protocol FeatureContext: Sendable {
     var jobs: [any Job] { get }
 }
 
-extension FeatureContext {
-    /// Returns a job of a feature that the caller lists in `Feature.dependencies`.
-    package func dependency<Dependency: Job>(_ type: Dependency.Type) -> Dependency {
-        guard let job = jobs.first(type) else { preconditionFailure("\(type) belongs to no dependency") }
-        return job
-    }
-}
-
 extension [any Job] {
     /// Returns the first job of a type, or the first that conforms to a protocol.
     package func first<Match>(_ type: Match.Type) -> Match? {
