@@ -6,12 +6,14 @@
 /** @typedef {(release: string | undefined, name: string) => Child} PreviewButtons the button that opens this draft, if the site has it */
 
 /**
- * A repeated section of the settings.
+ * A section of the settings.
  * @typedef {object} Section
- * @property {string} title
+ * @property {string} [title] if it isn't the section's name
+ * @property {string} [synonyms] everyday words that the search finds it by
  * @property {string} [href] the page on which entries are added, if that isn't the list of all settings
- * @property {import("./pages/settings/entries.js").Options} form
+ * @property {import("./pages/settings/entries.js").Options} [form] for a repeated section whose entries are in that list
  * @property {import("./pages/settings/questions.js").Questions} questions
+ * @property {Record<string, Partial<import("./pages/settings/store.js").Field>>} [fields] what the table doesn't say about them, by key
  */
 
 /**

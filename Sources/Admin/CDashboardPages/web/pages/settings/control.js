@@ -95,7 +95,7 @@ export function toValue(schema, text) {
 function controlProps(schema, text) {
   const { type, choices } = schema;
   if (type === "boolean") return { type: "checkbox", checked: text === "true" };
-  if (choices) return { value: text, options: (choices.includes(text) ? choices : [text, ...choices]).map((choice) => [choice, choiceLabels[choice] ?? choice]) };
+  if (choices) return { value: text, options: (choices.includes(text) ? choices : [text, ...choices]).map((choice) => [choice, schema.choiceLabels?.[choice] ?? choiceLabels[choice] ?? choice]) };
   const placeholder = (schema.placeholder ?? schema.default_text?.replaceAll("`", "") ?? toText(schema, schema.default)) || null;
   if (type === "table") return { value: text, rows: Math.min(6, lines(text).length + 1), placeholder: "name = value" };
   if (type.endsWith("list")) return { value: text, rows: Math.min(6, Math.max(2, lines(text).length)), placeholder };

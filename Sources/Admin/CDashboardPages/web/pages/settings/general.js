@@ -11,14 +11,14 @@ import { withQuestion } from "./questions.js";
 
 /**
  * The sections that come first, with their titles. The others follow in the order of the table.
- * @returns {Record<string, string>}
+ * @returns {Record<string, string | undefined>}
  */
 const titles = () => ({
   site: "Main site",
   sites: "Other sites",
   app: "Apps",
   service: "Services",
-  ...Object.fromEntries(Object.entries(featureSections()).map(([section, { title }]) => [section, title])),
+  ...Object.fromEntries(Object.entries(featureSections()).filter(([, { form }]) => form).map(([section, { title }]) => [section, title])),
   floating: "Floating address",
   http: "Web server",
   https: "HTTPS",
@@ -47,10 +47,10 @@ const synonyms = { https: "ssl tls domain", dns: "domain ddns", sites: "subdomai
 /** @param {Setting} setting */
 const sectionOf = (setting) => setting.path.split(".")[0];
 /** @param {string} section */
-const titleOf = (section) => titles()[section] ?? ownPages[section]?.[1] ?? { alerts: "Heartbeat and timing of alerts", backup: "Nightly backup", update: "Updates" }[section] ?? labelOf(section);
+const titleOf = (section) => titles()[section] ?? featureSections()[section]?.title ?? ownPages[section]?.[1] ?? { alerts: "Heartbeat and timing of alerts", backup: "Nightly backup", update: "Updates" }[section] ?? labelOf(section);
 
 /** @param {string} section */
-const namesOf = (section) => `${titleOf(section)} ${synonyms[section] ?? ""}`;
+const namesOf = (section) => `${titleOf(section)} ${synonyms[section] ?? featureSections()[section]?.synonyms ?? ""}`;
 
 /** @param {Setting} setting */
 function searchText(setting) {
@@ -91,8 +91,8 @@ export function show({ root, query, signal }) {
         const feature = featureSections()[section];
         const [page, entry] = [ownPages[section]?.[0], entryForms[section] ?? feature?.form];
         const href = page ? `#/settings/${page}` : feature?.href;
-        const actions = href ? button("Open", { href, label: `Open ${options.title}` }) : button(`Add ${entry.noun}`, { icon: "plus", onclick: () => editEntry(entry) });
-        return card({ ...options, text: helpText(settings[0].help), actions }, !page && entryItems(table, entry));
+        const actions = href ? button("Open", { href, label: `Open ${options.title}` }) : entry && button(`Add ${entry.noun}`, { icon: "plus", onclick: () => editEntry(entry) });
+        return card({ ...options, text: helpText(settings[0].help), actions }, !page && entry && entryItems(table, entry));
       });
       const links = otherPages
         .filter((page) => words().length > 0 && isFound(page.join(" ")))

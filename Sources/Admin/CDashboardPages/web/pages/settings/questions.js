@@ -130,7 +130,8 @@ const sections = {
  * @param {T} field @param {string} section @param {string} [kind] @param {Questions} [overrides] @returns {T}
  */
 export function withQuestion(field, section, kind, overrides) {
-  const questions = { ...sections[section], ...featureSections()[section]?.questions, ...overrides };
+  const feature = featureSections()[section];
+  const questions = { ...sections[section], ...feature?.questions, ...overrides };
   const [label, hint, placeholder] = questions[`${field.key} ${kind}`] ?? questions[field.key] ?? [];
-  return { ...field, label, placeholder, help: hint || field.help };
+  return { ...field, ...feature?.fields?.[field.key], label, placeholder, help: hint || field.help };
 }

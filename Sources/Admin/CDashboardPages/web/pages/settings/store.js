@@ -18,6 +18,8 @@ import { errorState, h, loadingState, update } from "../../ui/index.js";
  * @property {string} [default_text]
  * @property {string} [label] from questions.js
  * @property {string} [placeholder]
+ * @property {Record<string, string>} [choiceLabels]
+ * @property {boolean} [isURL] for a secret whose key isn't `url`
  */
 /**
  * @typedef {Field & {
