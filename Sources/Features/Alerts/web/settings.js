@@ -1,8 +1,6 @@
 // The services that get alerts, and the heartbeat.
 import { api } from "../../api.js";
-import { choiceLabels } from "../../pages/settings/control.js";
 import { editEntry, entryItems } from "../../pages/settings/entries.js";
-import { entryForms } from "../../pages/settings/entry-forms.js";
 import { select, settingsEditor } from "../../pages/settings/form.js";
 import { settingsView } from "../../pages/settings/store.js";
 import { subscribe } from "../../stream.js";
@@ -10,7 +8,58 @@ import { badge, button, card, emptyState, row, toast, update } from "../../ui/in
 
 /** @typedef {{name: string, kind: string, problem?: string, elsewhere?: boolean}} Target */
 
-const entry = entryForms.alert;
+/** @type {Record<string, string>} */
+const choiceLabels = {
+  json: "JSON to a URL",
+  gotify: "Gotify",
+  slack: "Slack",
+  discord: "Discord",
+  telegram: "Telegram",
+  "home-assistant": "Home Assistant",
+};
+
+/** @type {import("../../pages/settings/entries.js").Options} */
+const entry = {
+  section: "alert",
+  noun: "alert",
+  initial: { kind: "ntfy" },
+  keys: ({ kind }) => [["kind", ...({ telegram: ["token", "chat"], gotify: ["url", "token"] }[kind] ?? ["url"])]],
+  shows: (key, { kind }) => (key === "chat" ? kind === "telegram" : key !== "token" || !["slack", "discord"].includes(kind)),
+  suggestName: ({ kind }) => kind,
+};
+
+/** @type {import("../../extensions.js").Section} */
+export const targetSection = {
+  title: "Alerts",
+  synonyms: "notification",
+  href: "#/settings/alerts",
+  fields: { kind: { choiceLabels } },
+  questions: {
+    kind: ["How do you want to be told?", "The easiest is ntfy, a free app for your phone"],
+    url: ["Where should the messages go?", "The address that receives them"],
+    "url ntfy": ["What is your topic's address?", "Subscribe to the same topic in the app. Whoever knows it can read along", "ntfy.sh/a-name-that-nobody-guesses"],
+    "url gotify": ["What is your Gotify's address?", "The one that you open in a browser"],
+    "url slack": ["What is the webhook's address?", "Slack shows it when you add an incoming webhook"],
+    "url discord": ["What is the webhook's address?", "Discord shows it in the channel's settings, under Integrations"],
+    "url home-assistant": ["What is the webhook's address?", "Home Assistant shows it at an automation's webhook trigger"],
+    "url telegram": ["Your own bot server", "Leave it empty for Telegram's"],
+    token: ["Access token", "Only if the service asks for one"],
+    "token gotify": ["What is the app's token?", "Create an app in Gotify to get one"],
+    "token telegram": ["What is your bot's token?", "BotFather gives it to you"],
+    chat: ["Which chat should get them?", "Its number, or a channel's `@name`"],
+  },
+};
+
+/** @type {import("../../extensions.js").Section} */
+export const timingSection = {
+  title: "Heartbeat and timing of alerts",
+  fields: { heartbeat: { isURL: true } },
+  questions: {
+    heartbeat: ["Which address should hear that all is well?", "healthchecks.io calls it the ping URL, and Uptime Kuma the push URL"],
+    heartbeat_interval: ["Time between heartbeats"],
+    delay: ["Time before an alert"],
+  },
+};
 
 /** @param {string} name */
 async function sendTest(name) {

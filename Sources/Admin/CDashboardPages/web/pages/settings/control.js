@@ -12,13 +12,8 @@ export const mask = "<secret>";
  * The labels of choices.
  * @type {Record<string, string>}
  */
-export const choiceLabels = {
+const choiceLabels = {
   json: "JSON to a URL",
-  gotify: "Gotify",
-  slack: "Slack",
-  discord: "Discord",
-  telegram: "Telegram",
-  "home-assistant": "Home Assistant",
   cloudflare: "Cloudflare",
   route53: "Route 53",
   rfc2136: "My own name server (RFC 2136)",
@@ -103,7 +98,7 @@ function controlProps(schema, text) {
   // Typing replaces the mask, and deleting it removes the secret.
   const onfocus = (/** @type {any} */ event) => event.currentTarget.value === mask && event.currentTarget.select();
   // A URL is often typed by hand, so it's shown until it is saved.
-  if (["url", "heartbeat"].includes(schema.key)) return { value: text, placeholder: schema.placeholder, inputmode: "url", onfocus };
+  if (schema.key === "url" || schema.isURL) return { value: text, placeholder: schema.placeholder, inputmode: "url", onfocus };
   return { value: text, type: "password", autocomplete: "new-password", onfocus };
 }
 

@@ -61,14 +61,6 @@ export const entryForms = {
   },
   service: { section: "service", noun: "service", keys: [["port"]], text: "A program that you run on your Pis yourself, such as a database." },
   sites: { section: "sites", noun: "site", keys: [["host"]] },
-  alert: {
-    section: "alert",
-    noun: "alert",
-    initial: { kind: "ntfy" },
-    keys: ({ kind }) => [["kind", ...({ telegram: ["token", "chat"], gotify: ["url", "token"] }[kind] ?? ["url"])]],
-    shows: (key, { kind }) => (key === "chat" ? kind === "telegram" : key !== "token" || !["slack", "discord"].includes(kind)),
-    suggestName: ({ kind }) => kind,
-  },
   tunnel: {
     section: "tunnel",
     noun: "tunnel",

@@ -27,7 +27,7 @@ const titles = () => ({
  * Repeated sections that have a page of their own.
  * @type {Record<string, [string, string]>}
  */
-const ownPages = { protect: ["private", "Private pages"], tunnel: ["tunnels", "Tunnels"], alert: ["alerts", "Alerts"] };
+const ownPages = { protect: ["private", "Private pages"], tunnel: ["tunnels", "Tunnels"] };
 /** What people search for here, although it isn't in the table. */
 const otherPages = [
   ["passwords", "Passwords", "Change the admin password or the read-only password, with which you sign in."],
@@ -42,12 +42,12 @@ const otherPages = [
  * Everyday words for sections.
  * @type {Record<string, string>}
  */
-const synonyms = { https: "ssl tls domain", dns: "domain ddns", sites: "subdomain", floating: "static ip", alert: "notification", lights: "led", update: "upgrade" };
+const synonyms = { https: "ssl tls domain", dns: "domain ddns", sites: "subdomain", floating: "static ip", lights: "led", update: "upgrade" };
 
 /** @param {Setting} setting */
 const sectionOf = (setting) => setting.path.split(".")[0];
 /** @param {string} section */
-const titleOf = (section) => titles()[section] ?? featureSections()[section]?.title ?? ownPages[section]?.[1] ?? { alerts: "Heartbeat and timing of alerts", backup: "Nightly backup", update: "Updates" }[section] ?? labelOf(section);
+const titleOf = (section) => titles()[section] ?? featureSections()[section]?.title ?? ownPages[section]?.[1] ?? { backup: "Nightly backup", update: "Updates" }[section] ?? labelOf(section);
 
 /** @param {string} section */
 const namesOf = (section) => `${titleOf(section)} ${synonyms[section] ?? featureSections()[section]?.synonyms ?? ""}`;
