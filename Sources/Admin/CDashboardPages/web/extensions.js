@@ -14,6 +14,7 @@
  * @property {import("./pages/settings/entries.js").Options} [form] for a repeated section whose entries are in that list
  * @property {import("./pages/settings/questions.js").Questions} questions
  * @property {Record<string, Partial<import("./pages/settings/store.js").Field>>} [fields] what the table doesn't say about them, by key
+ * @property {(table: import("./pages/settings/store.js").Settings) => number[]} [ports] those that its entries use
  */
 
 /**

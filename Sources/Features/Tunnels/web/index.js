@@ -2,11 +2,12 @@
 import { register } from "../../extensions.js";
 import { advice } from "./advice-rules.js";
 import { showGuide } from "./guide.js";
-import { show } from "./settings.js";
+import { section, show } from "./settings.js";
 
 register({
   order: 60,
   advice,
   settingsPage: { name: "tunnels", title: "Tunnels", show },
   guide: { name: "tunnel", icon: "tunnel", title: "A tunnel", text: "Let the Internet in without changing your router.", show: showGuide },
+  sections: { tunnel: section },
 });

@@ -1,7 +1,8 @@
 // Tunnels, and their connectors on each node.
 import { api } from "../../api.js";
 import { editEntry } from "../../pages/settings/entries.js";
-import { entryForms } from "../../pages/settings/entry-forms.js";
+import { unusedPort } from "../../pages/settings/entry-forms.js";
+import { settingAt } from "../../pages/settings/store.js";
 import { latest, subscribe } from "../../stream.js";
 import { badge, button, card, confirmDialog, copyable, details, emptyState, facts, field, formDialog, h, loadingState, notice, row, toast, update } from "../../ui/index.js";
 
@@ -19,7 +20,34 @@ const states = {
   port_in_use: "port in use",
   absent: "none",
 };
-const entry = entryForms.tunnel;
+
+/** @param {import("../../pages/settings/store.js").Settings} table @returns {number} the default */
+const tunnelPort = (table) => settingAt(table, "tunnel")?.fields?.find(({ key }) => key === "port")?.default;
+
+/** @type {import("../../pages/settings/entries.js").Options} */
+const entry = {
+  section: "tunnel",
+  noun: "tunnel",
+  keys: ({ kind }) => [[kind === "cloudflare" ? "token" : "command"]],
+  shows: (key, { kind }) => kind !== "cloudflare" || !["command", "files", "trusted_headers"].includes(key),
+  choose: (table) => ({ port: unusedPort(table, tunnelPort(table)) }),
+  suggestName: () => "visitors",
+};
+
+/** @type {import("../../extensions.js").Section} */
+export const section = {
+  title: "Tunnels",
+  href: "#/settings/tunnels",
+  fields: { kind: { choiceLabels: { cloudflare: "Cloudflare" } } },
+  // cloudflared also takes the port after its own.
+  ports: (table) => Object.values(settingAt(table, "tunnel")?.value ?? {}).flatMap(({ port = tunnelPort(table) }) => [port, port + 1]),
+  questions: {
+    command: ["Which command opens the tunnel?", "Each Pi runs it. It must stay in the foreground, and send visitors to `localhost:$PORT`", "ssh -N -R 8080:localhost:$PORT tunnel@vps.example.org"],
+    "token cloudflare": ["What is the tunnel's token?", "You can paste the whole command that Cloudflare shows"],
+    files: ["Files that it needs"],
+    port: ["Port on the Pis"],
+  },
+};
 
 /** @param {string} name */
 const pathOf = (name) => `/api/tunnels/${encodeURIComponent(name)}`;

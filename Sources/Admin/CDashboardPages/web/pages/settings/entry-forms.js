@@ -1,4 +1,5 @@
 // For each repeated section: which fields its dialog asks for, and how the others are chosen.
+import { featureSections } from "../../extensions.js";
 import { lines } from "./control.js";
 import { settingAt } from "./store.js";
 
@@ -29,25 +30,22 @@ const joinAddresses = ({ path, names = [], routes = [] }) =>
   [path || [], [names, routes].flat().map((address) => (/^[^/]*\./.test(address) ? address : `http://${address}`))].flat().join("\n");
 
 /**
- * The first port from `first` that no setting uses. cloudflared also takes the one after its own.
+ * The first port from `first` that no setting uses.
  * @param {import("./store.js").Settings} table @param {number} first
  */
-function unusedPort(table, first) {
+export function unusedPort(table, first) {
   /** @param {string} section @returns {[string, Entry][]} */
   const entries = (section) => Object.entries(settingAt(table, section)?.value ?? {});
   const used = [
     table.settings.filter(({ key }) => key === "port").map(({ value }) => value),
     entries("app").map(([, { port }]) => port),
     entries("service").flatMap(([port, { to }]) => [Number(port), to]),
-    entries("tunnel").flatMap(([, { port = tunnelPort(table) }]) => [port, port + 1]),
+    Object.values(featureSections()).flatMap(({ ports }) => ports?.(table) ?? []),
   ].flat();
   let port = first;
   while (used.includes(port)) port++;
   return port;
 }
-
-/** @param {import("./store.js").Settings} table @returns {number} the default */
-const tunnelPort = (table) => settingAt(table, "tunnel")?.fields?.find(({ key }) => key === "port")?.default;
 
 /** @type {Record<string, import("./entries.js").Options>} */
 export const entryForms = {
@@ -61,12 +59,4 @@ export const entryForms = {
   },
   service: { section: "service", noun: "service", keys: [["port"]], text: "A program that you run on your Pis yourself, such as a database." },
   sites: { section: "sites", noun: "site", keys: [["host"]] },
-  tunnel: {
-    section: "tunnel",
-    noun: "tunnel",
-    keys: ({ kind }) => [[kind === "cloudflare" ? "token" : "command"]],
-    shows: (key, { kind }) => kind !== "cloudflare" || !["command", "files", "trusted_headers"].includes(key),
-    choose: (table) => ({ port: unusedPort(table, tunnelPort(table)) }),
-    suggestName: () => "visitors",
-  },
 };

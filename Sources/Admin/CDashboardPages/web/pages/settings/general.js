@@ -23,11 +23,6 @@ const titles = () => ({
   http: "Web server",
   https: "HTTPS",
 });
-/**
- * Repeated sections that have a page of their own.
- * @type {Record<string, [string, string]>}
- */
-const ownPages = { protect: ["private", "Private pages"], tunnel: ["tunnels", "Tunnels"] };
 /** What people search for here, although it isn't in the table. */
 const otherPages = [
   ["passwords", "Passwords", "Change the admin password or the read-only password, with which you sign in."],
@@ -47,7 +42,7 @@ const synonyms = { https: "ssl tls domain", dns: "domain ddns", sites: "subdomai
 /** @param {Setting} setting */
 const sectionOf = (setting) => setting.path.split(".")[0];
 /** @param {string} section */
-const titleOf = (section) => titles()[section] ?? featureSections()[section]?.title ?? ownPages[section]?.[1] ?? { backup: "Nightly backup", update: "Updates" }[section] ?? labelOf(section);
+const titleOf = (section) => titles()[section] ?? featureSections()[section]?.title ?? { protect: "Private pages", backup: "Nightly backup", update: "Updates" }[section] ?? labelOf(section);
 
 /** @param {string} section */
 const namesOf = (section) => `${titleOf(section)} ${synonyms[section] ?? featureSections()[section]?.synonyms ?? ""}`;
@@ -89,10 +84,10 @@ export function show({ root, query, signal }) {
         const options = { title: titleOf(section), key: section };
         if (settings[0]?.type !== "sections") return settings.length > 0 && card(options, controls(settings));
         const feature = featureSections()[section];
-        const [page, entry] = [ownPages[section]?.[0], entryForms[section] ?? feature?.form];
-        const href = page ? `#/settings/${page}` : feature?.href;
+        const entry = entryForms[section] ?? feature?.form;
+        const href = section === "protect" ? "#/settings/private" : feature?.href;
         const actions = href ? button("Open", { href, label: `Open ${options.title}` }) : entry && button(`Add ${entry.noun}`, { icon: "plus", onclick: () => editEntry(entry) });
-        return card({ ...options, text: helpText(settings[0].help), actions }, !page && entry && entryItems(table, entry));
+        return card({ ...options, text: helpText(settings[0].help), actions }, entry && entryItems(table, entry));
       });
       const links = otherPages
         .filter((page) => words().length > 0 && isFound(page.join(" ")))

@@ -85,12 +85,6 @@ const sections = {
     eab_key_id: ["Key ID of your account (EAB)"],
     eab_hmac_key: ["HMAC key of your account (EAB)", "The issuer's website shows it with the key ID"],
   },
-  tunnel: {
-    command: ["Which command opens the tunnel?", "Each Pi runs it. It must stay in the foreground, and send visitors to `localhost:$PORT`", "ssh -N -R 8080:localhost:$PORT tunnel@vps.example.org"],
-    "token cloudflare": ["What is the tunnel's token?", "You can paste the whole command that Cloudflare shows"],
-    files: ["Files that it needs"],
-    port: ["Port on the Pis"],
-  },
   internet: {
     forward_ports: ["Ask my router to let visitors in"],
     address: ["Fixed public address"],
