@@ -18,6 +18,39 @@ const credentials = {
   dyndns2: ["dns.server", "dns.key_id"],
 };
 
+const choiceLabels = {
+  cloudflare: "Cloudflare",
+  route53: "Route 53",
+  rfc2136: "My own name server (RFC 2136)",
+  dyndns2: "deSEC, OVH or another (dyndns2)",
+  duckdns: "DuckDNS",
+};
+
+/** @type {import("../../extensions.js").Section} */
+export const section = {
+  synonyms: "domain ddns",
+  fields: { provider: { choiceLabels } },
+  questions: {
+    provider: ["Who manages your domain?", "Many providers of dynamic DNS speak dyndns2"],
+    names: ["Which names should lead to your home?", "", "www.example.org"],
+    "secret cloudflare": ["What is your API token?", "It must be allowed to edit your domain's DNS records"],
+    "secret duckdns": ["What is your token?", "DuckDNS shows it when you sign in"],
+    "key_id route53": ["What is the access key's ID?", "The key must be allowed to change your hosted zone"],
+    "secret route53": ["What is the key's secret?", "AWS shows it once, when you create the key"],
+    "server rfc2136": ["Which name server takes the updates?", "Its name or address", "ns1.example.org"],
+    "key_id rfc2136": ["What is the TSIG key called?", "Its name in the server's configuration"],
+    "secret rfc2136": ["What is the key's secret?", "In Base64"],
+    "server dyndns2": ["What is the provider's update address?", "Its instructions for routers have it", "https://update.dedyn.io"],
+    "key_id dyndns2": ["What is your user name there?", "Some providers want your domain here"],
+    "secret dyndns2": ["What is your password or token?", "The one for updates, which may differ from that for the website"],
+    records: ["Kinds of address"],
+    ttl: ["Time in caches (TTL)"],
+    homes: ["Order of the homes"],
+    fail_back: ["Time before names return"],
+    home_names: ["A name for each home"],
+  },
+};
+
 /** @param {boolean} isOn */
 function route53Button(isOn) {
   const title = isOn ? "Remove Route 53's failover" : "Set up Route 53's failover";

@@ -14,11 +14,6 @@ export const mask = "<secret>";
  */
 const choiceLabels = {
   json: "JSON to a URL",
-  cloudflare: "Cloudflare",
-  route53: "Route 53",
-  rfc2136: "My own name server (RFC 2136)",
-  dyndns2: "deSEC, OVH or another (dyndns2)",
-  duckdns: "DuckDNS",
   off: "Off",
   stick: "A USB stick",
   folder: "A folder",

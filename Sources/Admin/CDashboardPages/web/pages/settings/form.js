@@ -103,9 +103,13 @@ export function settingsEditor({ signal, layout, submit = "Save", isLong, onsave
   const view = settingsView(signal, (table) => {
     /** @param {string} path */
     const textOf = (path) => edits.get(path)?.text ?? select(table, [path]).map((setting) => toText(setting, setting.value)).join();
-    const provider = textOf("dns.provider");
+    /** @param {Setting} setting */
+    function labelled(setting) {
+      const [section] = setting.path.split(".");
+      return withQuestion(setting, section, textOf(`${section}.provider`));
+    }
     /** @param {Setting[]} settings */
-    const list = (settings) => h("div", { class: "setting-list" }, settings.map((setting) => settingControl(table, withQuestion(setting, setting.path.split(".")[0], provider))));
+    const list = (settings) => h("div", { class: "setting-list" }, settings.map((setting) => settingControl(table, labelled(setting))));
     /** @type {Controls} */
     const controls = (settings, more = []) => [list(settings), more.length > 0 && details("More", list(more.filter((setting) => !settings.includes(setting))))];
     const actions = edits.size > 0 && [button("Discard", { onclick: discard }), h("span", { class: "quiet" }, `${format.count(edits.size, "setting")} changed`)];

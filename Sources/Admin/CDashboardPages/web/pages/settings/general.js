@@ -37,7 +37,7 @@ const otherPages = [
  * Everyday words for sections.
  * @type {Record<string, string>}
  */
-const synonyms = { https: "ssl tls domain", dns: "domain ddns", sites: "subdomain", floating: "static ip", lights: "led", update: "upgrade" };
+const synonyms = { https: "ssl tls domain", sites: "subdomain", floating: "static ip", lights: "led", update: "upgrade" };
 
 /** @param {Setting} setting */
 const sectionOf = (setting) => setting.path.split(".")[0];
