@@ -3,6 +3,7 @@ import { advice } from "../../advice.js";
 import { APIError, api } from "../../api.js";
 import { bucketKeys, message } from "../../pages/deploy/parts.js";
 import { select, settingsEditor } from "../../pages/settings/form.js";
+import { bucketQuestions } from "../../pages/settings/questions.js";
 import { navigate } from "../../router.js";
 import { button, card, emptyState, format, h, load, segmented, table, update } from "../../ui/index.js";
 import { stageKept } from "./staging.js";
@@ -14,6 +15,20 @@ import { stageKept } from "./staging.js";
  * @type {Record<string, string[][]>}
  */
 const placeKeys = { stick: [[], []], folder: [["folder"], []], bucket: bucketKeys };
+
+/** @type {import("../../extensions.js").Section} */
+export const section = {
+  title: "Nightly backup",
+  fields: { to: { choiceLabels: { stick: "A USB stick", folder: "A folder", bucket: "An S3 bucket" } } },
+  questions: {
+    ...bucketQuestions,
+    to: ["Where should the backups go?", "A USB stick can be in any of the Pis"],
+    folder: ["Which folder?", "", "/mnt/nas/bramble"],
+    time: ["Time of day"],
+    daily: ["Daily backups to keep"],
+    weekly: ["Weekly backups to keep"],
+  },
+};
 
 /**
  * The form for the nightly backup, or for only the settings of one place.

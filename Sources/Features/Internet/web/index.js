@@ -1,10 +1,11 @@
 // What the access from the Internet adds to the dashboard.
 import { register } from "../../extensions.js";
 import { advice } from "./advice-rules.js";
-import { show } from "./settings.js";
+import { section, show } from "./settings.js";
 
 register({
   order: 80,
   advice,
   settingsPage: { name: "outside", title: "Internet", show },
+  sections: { internet: section },
 });

@@ -9,6 +9,16 @@ import { card, field, form, format, h, icon, keep, notice, toneIcons, update } f
 
 const tones = /** @type {const} */ ({ good: "good", warning: "warn", problem: "bad", reachable: "good", unknown: "warn", unreachable: "bad" });
 
+/** @type {import("../../extensions.js").Section} */
+export const section = {
+  questions: {
+    forward_ports: ["Ask my router to let visitors in"],
+    address: ["Fixed public address"],
+    echo_servers: ["Pages that show your address"],
+    check_interval: ["Time between checks"],
+  },
+};
+
 /** @param {Finding} finding */
 function step(finding) {
   const tone = tones[finding.mark];

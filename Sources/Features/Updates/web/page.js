@@ -112,6 +112,17 @@ const blockedCard = (status) =>
 
 const withoutSlots = () => advice("A Pi with the package gets its updates from apt: `sudo apt update && sudo apt upgrade`. A card with only one system needs to be flashed once more.");
 
+/** @type {import("../../extensions.js").Section} */
+export const section = {
+  title: "Updates",
+  synonyms: "upgrade",
+  questions: {
+    from: ["Where are new versions announced?"],
+    install: ["Install them without asking"],
+    window: ["Time of day for that"],
+  },
+};
+
 /** @param {import("../../router.js").Page} page */
 export function show({ root, signal }) {
   const header = pageHeader("Updates", { text: "The Pis update one after the other, and check each other. A Pi that fails goes back by itself." });

@@ -15,9 +15,6 @@ export const mask = "<secret>";
 const choiceLabels = {
   json: "JSON to a URL",
   off: "Off",
-  stick: "A USB stick",
-  folder: "A folder",
-  bucket: "An S3 bucket",
   nearest: "The one that got the request",
   "round-robin": "Each in turn",
   sticky: "The same one for each visitor",

@@ -37,12 +37,12 @@ const otherPages = [
  * Everyday words for sections.
  * @type {Record<string, string>}
  */
-const synonyms = { https: "ssl tls domain", sites: "subdomain", floating: "static ip", lights: "led", update: "upgrade" };
+const synonyms = { https: "ssl tls domain", sites: "subdomain", floating: "static ip", lights: "led" };
 
 /** @param {Setting} setting */
 const sectionOf = (setting) => setting.path.split(".")[0];
 /** @param {string} section */
-const titleOf = (section) => titles()[section] ?? featureSections()[section]?.title ?? { protect: "Private pages", backup: "Nightly backup", update: "Updates" }[section] ?? labelOf(section);
+const titleOf = (section) => titles()[section] ?? featureSections()[section]?.title ?? { protect: "Private pages" }[section] ?? labelOf(section);
 
 /** @param {string} section */
 const namesOf = (section) => `${titleOf(section)} ${synonyms[section] ?? featureSections()[section]?.synonyms ?? ""}`;

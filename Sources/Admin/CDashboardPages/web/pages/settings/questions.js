@@ -48,14 +48,6 @@ const sections = {
     names: ["Other names"],
     ...site,
   },
-  backup: {
-    ...bucketQuestions,
-    to: ["Where should the backups go?", "A USB stick can be in any of the Pis"],
-    folder: ["Which folder?", "", "/mnt/nas/bramble"],
-    time: ["Time of day"],
-    daily: ["Daily backups to keep"],
-    weekly: ["Weekly backups to keep"],
-  },
   https: {
     names: ["Which names do your visitors type?", "They get a certificate. With a DNS provider, `*.example.org` works too", "www.example.org"],
     enabled: ["Offer HTTPS"],
@@ -66,18 +58,7 @@ const sections = {
     eab_key_id: ["Key ID of your account (EAB)"],
     eab_hmac_key: ["HMAC key of your account (EAB)", "The issuer's website shows it with the key ID"],
   },
-  internet: {
-    forward_ports: ["Ask my router to let visitors in"],
-    address: ["Fixed public address"],
-    echo_servers: ["Pages that show your address"],
-    check_interval: ["Time between checks"],
-  },
   lights: { quiet: ["When should the lights stay off?"], quiet_shows_trouble: ["Show trouble in those hours, too"] },
-  update: {
-    from: ["Where are new versions announced?"],
-    install: ["Install them without asking"],
-    window: ["Time of day for that"],
-  },
 };
 
 /**
