@@ -30,7 +30,7 @@
  * @property {number} order where several features add to one list, lower numbers come first
  * @property {import("./advice-rules.js").Advice} [advice]
  * @property {View & {icon: import("./ui/icons.js").IconName, adminOnly?: boolean}} [page] in the navigation
- * @property {View} [settingsPage]
+ * @property {View & {text?: string}} [settingsPage] with `text`, the search of all settings finds it
  * @property {View & {icon: import("./ui/icons.js").IconName, text: string}} [guide]
  * @property {Record<string, () => unknown>} [fixes] what the button of a condition does, by the action's name in Fix.swift
  * @property {(signal: AbortSignal) => Child} [overviewCard]

@@ -7,6 +7,6 @@ import { show } from "./settings.js";
 register({
   order: 40,
   advice,
-  settingsPage: { name: "certificates", title: "Certificates", show },
+  settingsPage: { name: "certificates", title: "Certificates", text: "Get an SSL/TLS certificate for your domain.", show },
   guide: { name: "name", icon: "lock", title: "Your own name, with HTTPS", text: "Serve your site under a name like example.org.", show: showGuide },
 });

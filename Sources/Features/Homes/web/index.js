@@ -7,6 +7,6 @@ import { show } from "./settings.js";
 register({
   order: 70,
   advice,
-  settingsPage: { name: "homes", title: "Homes", show },
+  settingsPage: { name: "homes", title: "Homes", text: "Link a second home.", show },
   guide: { name: "home", icon: "home", title: "A second home", text: "Keep your site up through a power cut.", show: showGuide },
 });

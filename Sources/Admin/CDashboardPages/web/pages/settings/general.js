@@ -1,5 +1,5 @@
 // All settings of the table as one form, with a search.
-import { featureSections } from "../../extensions.js";
+import { extensions, featureSections } from "../../extensions.js";
 import { button, card, emptyState, field, h, update } from "../../ui/index.js";
 import { helpText, labelOf } from "./control.js";
 import { editEntry, entryItems } from "./entries.js";
@@ -24,15 +24,15 @@ const titles = () => ({
   https: "HTTPS",
 });
 /** What people search for here, although it isn't in the table. */
-const otherPages = [
+const otherPages = () => [
   ["passwords", "Passwords", "Change the admin password or the read-only password, with which you sign in."],
   ["tokens", "Tokens", "Let scripts and CI use the API."],
   ["ssh", "SSH keys", "Log in to the Pis from a terminal."],
-  ["homes", "Homes", "Link a second home."],
   ["history", "History", "Undo a change."],
-  ["certificates", "Certificates", "Get an SSL/TLS certificate for your domain."],
   ["", "Wi-Fi", "WiFi (WLAN, wireless) is set on each card, not here. Enter it in Raspberry Pi Imager when you write the card."],
+  ...extensions.flatMap(({ settingsPage: page }) => (page?.text ? [[page.name, page.title, page.text]] : [])),
 ];
+const pageOrder = ["passwords", "tokens", "ssh", "homes", "history", "certificates", ""];
 /**
  * Everyday words for sections.
  * @type {Record<string, string>}
@@ -89,7 +89,8 @@ export function show({ root, query, signal }) {
         const actions = href ? button("Open", { href, label: `Open ${options.title}` }) : entry && button(`Add ${entry.noun}`, { icon: "plus", onclick: () => editEntry(entry) });
         return card({ ...options, text: helpText(settings[0].help), actions }, entry && entryItems(table, entry));
       });
-      const links = otherPages
+      const links = otherPages()
+        .sort(([one], [other]) => pageOrder.indexOf(one) - pageOrder.indexOf(other))
         .filter((page) => words().length > 0 && isFound(page.join(" ")))
         .map(([page, title, text]) => card({ title, text, key: `page ${page}`, actions: page && button("Open", { href: `#/settings/${page}`, label: `Open ${title}` }) }));
       return shown.length + links.length > 0 ? [links, cards] : card({}, emptyState({ icon: "search", title: "No setting matches", text: "Try another word." }));
