@@ -75,7 +75,7 @@ let features: [Target] = [
         pages: ["index.js", "advice-rules.js", "guide.js", "settings.js"]),
     feature("Alerts", pages: ["index.js", "advice-rules.js", "settings.js"]),
     feature("Visitors", dependencies: ["Internet", "Tunnels", "Balancing", nioCore, nioPosix, nioHTTP1, nioSSL]),
-    feature("Drill", dependencies: ["Visitors"], pages: ["index.js", "advice-rules.js", "drill.js"]),
+    feature("Drill", dependencies: ["Visitors"], pages: ["index.js", "advice-rules.js", "drill.js", "style.css"]),
     feature(
         "HomeLinking", folder: "Homes", dependencies: ["Internet", "Homes", "HomeLink", "Exchange", "ReverseProxy"],
         exclude: ["Link", "Logic"], pages: ["index.js", "advice-rules.js", "guide.js", "settings.js"]),
@@ -84,7 +84,7 @@ let features: [Target] = [
         exclude: ["Logic"],
         pages: [
             "index.js", "advice-rules.js", "download.js", "key.js", "page.js", "places.js", "preview.js", "restore.js",
-            "staging.js", "waiting.js",
+            "staging.js", "waiting.js", "style.css",
         ]),
     feature(
         "SystemUpdates", folder: "Updates", dependencies: ["Updates", "Exchange", "VRRP"],

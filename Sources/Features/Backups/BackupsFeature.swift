@@ -40,6 +40,7 @@ package enum BackupsFeature: Feature {
             "page.js": PackageResources.page_js, "places.js": PackageResources.places_js,
             "preview.js": PackageResources.preview_js, "restore.js": PackageResources.restore_js,
             "staging.js": PackageResources.staging_js, "waiting.js": PackageResources.waiting_js,
+            "style.css": PackageResources.style_css,
         ]
     }
 

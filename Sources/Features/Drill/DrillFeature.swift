@@ -13,7 +13,7 @@ package enum DrillFeature: Feature {
     package static var pages: [String: [UInt8]] {
         [
             "index.js": PackageResources.index_js, "advice-rules.js": PackageResources.advice_rules_js,
-            "drill.js": PackageResources.drill_js,
+            "drill.js": PackageResources.drill_js, "style.css": PackageResources.style_css,
         ]
     }
 
