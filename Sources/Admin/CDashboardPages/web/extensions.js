@@ -2,6 +2,8 @@
 // run even earlier, so read the extensions in functions, not at the top level of a module. This module uses no DOM.
 
 /** @typedef {import("./types.js").Status} Status */
+/** @typedef {import("./types.js").OutsideReport} OutsideReport */
+/** @typedef {import("./pages/guides/steps.js").Result} Result */
 /** @typedef {import("./ui/dom.js").Child} Child */
 /** @typedef {(release: string | undefined, name: string) => Child} PreviewButtons the button that opens this draft, if the site has it */
 
@@ -26,6 +28,15 @@
  */
 
 /**
+ * The parts of a guide that let visitors in, and test that from outside.
+ * @typedef {object} OutsideSteps
+ * @property {(name: string | undefined, signal: AbortSignal) => Promise<OutsideReport & {ipv4?: string}>} checkOutside
+ * @property {(report: OutsideReport | null, subjects: RegExp) => Result | null} findingsResult
+ * @property {(report: OutsideReport) => Result} verdictResult
+ * @property {(ports: string, test: Child, tunnelGuide?: string) => Child} forwardPorts
+ */
+
+/**
  * @typedef {object} Extension
  * @property {number} order where several features add to one list, lower numbers come first
  * @property {import("./advice-rules.js").Advice} [advice]
@@ -44,6 +55,7 @@
  * @property {(status: Status, site: string | undefined, previewButtons: PreviewButtons) => {above?: Child, below?: Child}} [siteCards]
  *   above and below a site's drafts and releases
  * @property {(status: Status, app: string, exists: boolean) => Child} [appCards] on an app's page, which may be that of a removed app
+ * @property {OutsideSteps} [outsideSteps] for other features' guides
  */
 
 /** @type {Extension[]} */
@@ -53,6 +65,17 @@ export const extensions = [];
 export function register(extension) {
   extensions.push(extension);
   extensions.sort((one, other) => one.order - other.order);
+}
+
+/**
+ * What one feature registers for the pages of others. Throws if none has.
+ * @template {keyof Extension} Hook
+ * @param {Hook} hook
+ */
+export function provided(hook) {
+  const value = extensions.find((extension) => extension[hook])?.[hook];
+  if (!value) throw new Error(`This page needs a feature that this build of Bramble doesn't have (${hook}). The other pages still work.`);
+  return value;
 }
 
 /** @returns {Record<string, Section>} */

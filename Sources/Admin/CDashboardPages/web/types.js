@@ -38,4 +38,7 @@
  * } & Record<string, any>} Status
  */
 
+/** @typedef {{mark: "good" | "warning" | "problem", subject: string, found: string, unaffected?: string, advice?: string}} Finding */
+/** @typedef {{verdict: "reachable" | "unreachable" | "unknown", summary: string, findings: Finding[]}} OutsideReport */
+
 export {};

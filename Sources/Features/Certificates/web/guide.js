@@ -1,8 +1,7 @@
 // The guide to a public name with a certificate that browsers trust.
 import { advice } from "../../advice.js";
 import { APIError, api, every } from "../../api.js";
-import { checkOutside, findingsResult } from "../../Internet/web/check.js";
-import { forwardPorts } from "../../Internet/web/router.js";
+import { provided } from "../../extensions.js";
 import { hostOf, link, steps } from "../../pages/guides/steps.js";
 import { saveSettings } from "../../pages/settings/save.js";
 import { loadSettings, settingAt, settingsView } from "../../pages/settings/store.js";
@@ -26,12 +25,12 @@ function certificateResult(name, certificate, isOrdered) {
   return isOrdered && (text ? { tone: "bad", text } : { tone: "accent", text: "The cluster is asking for it. That can take a minute." });
 }
 
-/** @param {import("../../Internet/web/check.js").Report | null} report @param {boolean} isValidated @returns {import("../../pages/guides/steps.js").Result | null} */
+/** @param {import("../../types.js").OutsideReport | null} report @param {boolean} isValidated @returns {import("../../pages/guides/steps.js").Result | null} */
 function portsResult(report, isValidated) {
   if (report?.verdict === "reachable" && !report.findings.some(({ subject }) => subject === "public address")) {
     return { tone: "good", text: "Visitors come through a proxy or a tunnel, so you need no open port." };
   }
-  const result = findingsResult(report, /^(site|NAT|port \d+)$/);
+  const result = provided("outsideSteps").findingsResult(report, /^(site|NAT|port \d+)$/);
   // Many routers can't be tested from inside.
   const text = "The issuer of your certificate has reached port 80. To try port 443, open your site on a phone without Wi-Fi.";
   return isValidated && result?.tone === "warn" ? { tone: "good", text } : result;
@@ -39,6 +38,7 @@ function portsResult(report, isValidated) {
 
 /** @param {import("../../router.js").Page} page */
 export function showGuide({ root, signal }) {
+  const { checkOutside, findingsResult, forwardPorts } = provided("outsideSteps");
   let tested = "";
   let showsPorts = false;
   /** @type {Awaited<ReturnType<typeof checkOutside>> | null} */

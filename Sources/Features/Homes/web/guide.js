@@ -2,8 +2,7 @@
 // /tunnel and /port choose how the first one is reached.
 import { advice } from "../../advice.js";
 import { api, every } from "../../api.js";
-import { checkOutside, findingsResult, verdictResult } from "../../Internet/web/check.js";
-import { forwardPorts } from "../../Internet/web/router.js";
+import { provided } from "../../extensions.js";
 import { hostOf, link, steps } from "../../pages/guides/steps.js";
 import { latest } from "../../stream.js";
 import { connectorResult } from "../../Tunnels/web/guide.js";
@@ -46,11 +45,12 @@ function linkSteps(homes, others) {
 
 /** @param {import("../../router.js").Page} page */
 export function showGuide({ root, path, signal }) {
+  const { checkOutside, findingsResult, verdictResult, forwardPorts } = provided("outsideSteps");
   const isJoining = path[0] === "join";
-  /** @type {import("../../Internet/web/check.js").Report | null} */
+  /** @type {import("../../types.js").OutsideReport | null} */
   let report = null;
 
-  /** @type {{name: string, report: import("../../Internet/web/check.js").Report} | null} */
+  /** @type {{name: string, report: import("../../types.js").OutsideReport} | null} */
   let tested = null;
 
   async function test() {

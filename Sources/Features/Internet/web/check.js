@@ -3,7 +3,7 @@ import { advice } from "../../advice.js";
 import { api } from "../../api.js";
 import { details, format, h } from "../../ui/index.js";
 
-/** @typedef {import("./settings.js").Report} Report */
+/** @typedef {import("../../types.js").OutsideReport} Report */
 /** @typedef {import("../../pages/guides/steps.js").Result} Result */
 
 /**

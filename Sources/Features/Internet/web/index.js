@@ -1,6 +1,8 @@
 // What the access from the Internet adds to the dashboard.
 import { register } from "../../extensions.js";
 import { advice } from "./advice-rules.js";
+import { checkOutside, findingsResult, verdictResult } from "./check.js";
+import { forwardPorts } from "./router.js";
 import { section, show } from "./settings.js";
 
 register({
@@ -8,4 +10,5 @@ register({
   advice,
   settingsPage: { name: "outside", title: "Internet", show },
   sections: { internet: section },
+  outsideSteps: { checkOutside, findingsResult, verdictResult, forwardPorts },
 });

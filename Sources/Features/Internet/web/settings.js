@@ -4,8 +4,7 @@ import { api } from "../../api.js";
 import { select, settingsEditor } from "../../pages/settings/form.js";
 import { card, field, form, format, h, icon, keep, notice, toneIcons, update } from "../../ui/index.js";
 
-/** @typedef {{mark: "good" | "warning" | "problem", subject: string, found: string, unaffected?: string, advice?: string}} Finding */
-/** @typedef {{verdict: "reachable" | "unreachable" | "unknown", summary: string, findings: Finding[]}} Report */
+/** @typedef {import("../../types.js").Finding} Finding */
 
 const tones = /** @type {const} */ ({ good: "good", warning: "warn", problem: "bad", reachable: "good", unknown: "warn", unreachable: "bad" });
 
@@ -38,7 +37,7 @@ function step(finding) {
 
 /**
  * The verdict, and each step on a visitor's way.
- * @param {Report} report
+ * @param {import("../../types.js").OutsideReport} report
  */
 const outsideReport = ({ verdict, summary, findings }) => [
   notice(tones[verdict], h("strong", null, format.sentence(summary))),

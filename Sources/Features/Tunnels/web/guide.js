@@ -1,7 +1,7 @@
 // The guide to a Cloudflare tunnel.
 import { advice } from "../../advice.js";
 import { activeConditions, toneOf } from "../../conditions/state.js";
-import { checkOutside, verdictResult } from "../../Internet/web/check.js";
+import { provided } from "../../extensions.js";
 import { hostOf, link, steps } from "../../pages/guides/steps.js";
 import { latest, subscribe } from "../../stream.js";
 import { badge, button, copyable, emptyState, field, form, format, h, loadingState, row, update } from "../../ui/index.js";
@@ -21,7 +21,8 @@ export function connectorResult({ name, connectors }) {
 
 /** @param {import("../../router.js").Page} page */
 export function showGuide({ root, signal }) {
-  /** @type {{name: string, report: import("../../Internet/web/check.js").Report} | null} */
+  const { checkOutside, verdictResult } = provided("outsideSteps");
+  /** @type {{name: string, report: import("../../types.js").OutsideReport} | null} */
   let tested = null;
 
   /** @param {import("../../ui/form.js").Values} values */
