@@ -65,13 +65,13 @@ let features: [Target] = [
         "Internet", dependencies: ["VRRP"],
         pages: ["index.js", "advice-rules.js", "check.js", "router.js", "settings.js"]),
     feature(
-        "SiteCertificates", folder: "Certificates", dependencies: ["Internet", "Certificates", x509],
+        "SiteCertificates", folder: "Certificates", dependencies: ["Certificates", x509],
         pages: ["index.js", "advice-rules.js", "guide.js", "settings.js"]),
     feature(
         "DNS", dependencies: ["Internet", "DNSFailover"], exclude: ["Logic"],
         pages: ["index.js", "advice-rules.js", "settings.js"]),
     feature(
-        "Tunnels", dependencies: ["Internet", "ReverseProxy", "Balancing", system],
+        "Tunnels", dependencies: ["ReverseProxy", "Balancing", system],
         pages: ["index.js", "advice-rules.js", "guide.js", "settings.js"]),
     feature("Alerts", pages: ["index.js", "advice-rules.js", "settings.js"]),
     feature("Visitors", dependencies: ["Internet", "Tunnels", "Balancing", nioCore, nioPosix, nioHTTP1, nioSSL]),
