@@ -56,6 +56,7 @@
  *   above and below a site's drafts and releases
  * @property {(status: Status, app: string, exists: boolean) => Child} [appCards] on an app's page, which may be that of a removed app
  * @property {OutsideSteps} [outsideSteps] for other features' guides
+ * @property {{unsharedName: string, connectorResult: (tunnel: import("./types.js").Tunnel) => Result}} [linkTunnel] for the link between homes
  */
 
 /** @type {Extension[]} */

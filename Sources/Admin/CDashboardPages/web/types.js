@@ -41,4 +41,7 @@
 /** @typedef {{mark: "good" | "warning" | "problem", subject: string, found: string, unaffected?: string, advice?: string}} Finding */
 /** @typedef {{verdict: "reachable" | "unreachable" | "unknown", summary: string, findings: Finding[]}} OutsideReport */
 
+/** @typedef {{node: string, name: string, state: string, update?: string, needs_attention: boolean}} Connector */
+/** @typedef {{name: string, kind: string, port: number, connectors: Connector[]}} Tunnel */
+
 export {};

@@ -5,8 +5,6 @@ import { api, every } from "../../api.js";
 import { provided } from "../../extensions.js";
 import { hostOf, link, steps } from "../../pages/guides/steps.js";
 import { latest } from "../../stream.js";
-import { connectorResult } from "../../Tunnels/web/guide.js";
-import { unsharedName } from "../../Tunnels/web/settings.js";
 import { button, copyable, emptyState, field, form, format, h, load, row, tabs, update } from "../../ui/index.js";
 import { editHome, inviteHome, joinHome, refuseSharedNames } from "./settings.js";
 
@@ -67,11 +65,12 @@ export function showGuide({ root, path, signal }) {
     },
   ];
 
-  /** @returns {import("../../Tunnels/web/settings.js").Tunnel[]} */
+  /** @returns {import("../../types.js").Tunnel[]} */
   const tunnels = () => latest("status")?.tunnels ?? [];
 
   /** @param {Home | undefined} own @param {string[]} usable @param {boolean} isLinked @returns {Step[]} */
   function tunnelSteps(own, usable, isLinked) {
+    const { unsharedName, connectorResult } = provided("linkTunnel");
     const tunnel = tunnels().find(({ name }) => name === unsharedName);
     /** @param {import("../../ui/form.js").Values} values */
     const add = ({ token }) => api.put(`/api/tunnels/${unsharedName}`, { token }, { timeout: 0 }).then(reload);
@@ -107,7 +106,7 @@ export function showGuide({ root, path, signal }) {
   /** @param {Home | undefined} own @param {string[]} usable @param {boolean} isLinked @returns {Step[]} */
   function entranceSteps(own, usable, isLinked) {
     const hasAddress = usable.length > 0;
-    const prefersTunnel = tunnels().some(({ name, kind }) => name === unsharedName || (kind === "cloudflare" && !hasAddress));
+    const prefersTunnel = tunnels().some(({ name, kind }) => name === provided("linkTunnel").unsharedName || (kind === "cloudflare" && !hasAddress));
     if (path[0] ? path[0] === "tunnel" : prefersTunnel) return tunnelSteps(own, usable, isLinked);
     return [
       {

@@ -7,7 +7,7 @@ import { latest, subscribe } from "../../stream.js";
 import { badge, button, copyable, emptyState, field, form, format, h, loadingState, row, update } from "../../ui/index.js";
 import { addTunnel, unsharedName } from "./settings.js";
 
-/** @typedef {import("./settings.js").Tunnel} Tunnel */
+/** @typedef {import("../../types.js").Tunnel} Tunnel */
 
 /** @param {Tunnel} tunnel @returns {import("../../pages/guides/steps.js").Result} */
 export function connectorResult({ name, connectors }) {

@@ -1,8 +1,8 @@
 // What tunnels add to the dashboard.
 import { register } from "../../extensions.js";
 import { advice } from "./advice-rules.js";
-import { showGuide } from "./guide.js";
-import { section, show } from "./settings.js";
+import { connectorResult, showGuide } from "./guide.js";
+import { section, show, unsharedName } from "./settings.js";
 
 register({
   order: 60,
@@ -10,4 +10,5 @@ register({
   settingsPage: { name: "tunnels", title: "Tunnels", show },
   guide: { name: "tunnel", icon: "tunnel", title: "A tunnel", text: "Let the Internet in without changing your router.", show: showGuide },
   sections: { tunnel: section },
+  linkTunnel: { unsharedName, connectorResult },
 });

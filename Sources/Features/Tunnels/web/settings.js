@@ -6,8 +6,7 @@ import { settingAt } from "../../pages/settings/store.js";
 import { latest, subscribe } from "../../stream.js";
 import { badge, button, card, confirmDialog, copyable, details, emptyState, facts, field, formDialog, h, loadingState, notice, row, toast, update } from "../../ui/index.js";
 
-/** @typedef {{node: string, name: string, state: string, update?: string, needs_attention: boolean}} Connector */
-/** @typedef {{name: string, kind: string, port: number, connectors: Connector[]}} Tunnel */
+/** @typedef {import("../../types.js").Tunnel} Tunnel */
 
 /** The name of the tunnel that linked homes don't get. */
 export const unsharedName = "this-home";
@@ -91,7 +90,7 @@ const remove = (name) =>
 /** @param {Tunnel} tunnel */
 function tunnelCard({ name, kind, port, connectors }) {
   const isCloudflare = kind === "cloudflare";
-  /** @param {Connector} connector */
+  /** @param {import("../../types.js").Connector} connector */
   function state(connector) {
     // Only cloudflared tells whether it has a connection.
     const text = connector.state === "connected" && !isCloudflare ? "running" : (states[connector.state] ?? connector.state);
