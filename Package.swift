@@ -97,7 +97,7 @@ let features: [Target] = [
         "Mirrors", dependencies: ["DeploySources", "BackupRestore"],
         pages: ["index.js", "advice-rules.js", "cards.js", "settings.js", "style.css"]),
     feature("Cards", dependencies: ["CYAML", system, subprocess]),
-    feature("Maintenance", dependencies: ["Archives", "Registry", system], pages: ["viewer.js"]),
+    feature("Maintenance", dependencies: ["Archives", "Registry", system], pages: ["index.js", "viewer.js"]),
 ]
 
 /// A target imports only what stands below it here: arrows point down.

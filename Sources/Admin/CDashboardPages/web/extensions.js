@@ -57,6 +57,7 @@
  * @property {(status: Status, app: string, exists: boolean) => Child} [appCards] on an app's page, which may be that of a removed app
  * @property {OutsideSteps} [outsideSteps] for other features' guides
  * @property {{unsharedName: string, connectorResult: (tunnel: import("./types.js").Tunnel) => Result}} [linkTunnel] for the link between homes
+ * @property {(options: {app?: string, tunnel?: string, node?: string, choosesSource?: boolean, signal?: AbortSignal}) => {element: HTMLElement}} [logViewer]
  */
 
 /** @type {Extension[]} */

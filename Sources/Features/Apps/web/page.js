@@ -1,7 +1,6 @@
 // Apps and services: the list, or one app with its tabs.
 import { currentFigures, stateBadge } from "../../app-state.js";
-import { featureAppCards } from "../../extensions.js";
-import { logViewer } from "../../Maintenance/web/viewer.js";
+import { featureAppCards, provided } from "../../extensions.js";
 import { editEntry } from "../../pages/settings/entries.js";
 import { entryForms } from "../../pages/settings/entry-forms.js";
 import { saveSettings } from "../../pages/settings/save.js";
@@ -79,7 +78,7 @@ export function show({ root, path: [name, tab], signal }) {
     return subscribe("status", (status) => update(root, overview(status)), signal);
   }
   const back = { href: href("apps"), label: "Apps" };
-  const log = tab === "log" && session.isAdmin && logViewer({ app: name, signal }).element;
+  const log = tab === "log" && session.isAdmin && provided("logViewer")({ app: name, signal }).element;
   /** @type {(app: App, members: import("../../types.js").Member[]) => import("../../ui/dom.js").Child} */
   const view = log ? () => card({}, log) : tab === "statistics" ? statistics : appView(name, signal);
   const items = [

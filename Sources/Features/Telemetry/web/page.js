@@ -1,6 +1,6 @@
 // The page Events and logs, with the support file.
 import { download } from "../../api.js";
-import { logViewer } from "../../Maintenance/web/viewer.js";
+import { provided } from "../../extensions.js";
 import { session } from "../../session.js";
 import { button, emptyState, formDialog, h, pageHeader, tabs, update } from "../../ui/index.js";
 import { eventList } from "./list.js";
@@ -20,7 +20,7 @@ export function show({ root, query, signal }) {
   const [app, tunnel, node] = ["app", "tunnel", "node"].map((name) => query.get(name) ?? undefined);
   const logs = () =>
     session.isAdmin
-      ? h("section", { class: "card" }, logViewer({ app, tunnel, node, signal, choosesSource: true }).element)
+      ? h("section", { class: "card" }, provided("logViewer")({ app, tunnel, node, signal, choosesSource: true }).element)
       : emptyState({ icon: "lock", title: "Logs are for the admin", text: "Sign out, and sign in with the admin password." });
   update(
     root,
