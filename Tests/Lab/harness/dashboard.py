@@ -63,8 +63,6 @@ def feature_files() -> dict[str, Path]:
 
 def page_source(name: str, frame: Path = WEB) -> str | None:
     """A file of the dashboard with what the features add to it, like `content(of:)` in StaticFiles.swift."""
-    if len(parts := name.split("/")) == 3 and parts[1] == "web":
-        return f'export * from "/features/{parts[0].lower()}/{parts[2]}";'
     features = feature_files()
     path = features.get(name, frame / name)
     if not path.is_file():
