@@ -30,7 +30,8 @@ struct MirrorUploader: Sendable {
     }
 
     /// Sends a file, and returns its entity tag. A damaged file never appears in the bucket.
-    func send(_ mirrorFile: MirrorFile) async throws(MirrorFailure) -> String {
+    /// It leaves the caller's actor, which its reads would block.
+    @concurrent func send(_ mirrorFile: MirrorFile) async throws(MirrorFailure) -> String {
         let file = export.file(at: mirrorFile.position)
         let isSmall = file.size <= S3Upload.partSize
         let chunkSize = isSmall ? S3Upload.partSize : 1 << 20
