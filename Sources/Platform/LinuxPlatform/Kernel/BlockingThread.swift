@@ -11,8 +11,11 @@ public enum BlockingThread {
 
         func enqueue(_ job: consuming ExecutorJob) {
             let job = UnownedJob(job)
-            state.withLock { $0.jobs.append(job) }
-            wakeUp.signal()
+            // Once the lock is released, the job may finish and the executor may be freed.
+            state.withLock {
+                $0.jobs.append(job)
+                wakeUp.signal()
+            }
         }
 
         func stop() {
