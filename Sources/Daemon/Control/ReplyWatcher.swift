@@ -7,7 +7,7 @@ struct ReplyWatcher {
     let updateCount: LatestValue<UInt64>
 
     /// The min time between two attempts. It also paces a client whose reply always differs, because it contains ages.
-    private static let minInterval = Duration.milliseconds(100)
+    private static let minInterval = Duration.milliseconds(200)
 
     /// Returns the first reply that is new or a failure, or else the one at the end of the wait.
     func reply(to watch: WatchRequest, from caller: Caller) async -> ControlReply {
