@@ -23,13 +23,6 @@ final class RecordFeed: Sendable {
         }
     }
 
-    /// Calls `handler` for each existing value of a kind, then for each change, until the task is cancelled. A removed
-    /// value is nil.
-    func subscribe<Value>(to type: Value.Type, _ handler: (RecordKey<Value>, Value?) -> Void) async {
-        var subscription = RecordSubscription<Value>()
-        await observe { for (key, value) in subscription.changes(in: $0) { handler(key, value) } }
-    }
-
     /// Calls `handler` with the records now and after each change, until the task is cancelled.
     func observe(_ handler: (SharedRecords) -> Void) async {
         let (updates, continuation) = AsyncStream.makeStream(
