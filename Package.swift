@@ -128,7 +128,7 @@ let layers: [Target] = [
         dependencies: [
             "OperatorTools", "Dashboard", "ControlAPI", "Settings", "Alerting", "Registry", "JobCoordination",
             "Outside", "WebServer", "Certificates", "Exchange", "Membership", "Publishing", "HomeRecords", "DHCP",
-            "ReverseProxy", "Balancing",
+            "ReverseProxy", "HTTPCore", "Balancing",
             "LinuxPlatform", "NodeCore", "Releases", "SiteRules", "ClusterState", "Wire", arguments, logging,
         ], path: "Sources/Admin/FeatureKit", swiftSettings: small),
     .target(
@@ -314,6 +314,9 @@ let tests: [Target] = [
         name: "DNSTests", dependencies: ["DNS", "CTestStartup", "OperatorTools", "ControlAPI"],
         path: "Tests/Features/DNSTests", swiftSettings: standard),
     .testTarget(
+        name: "TunnelsTests", dependencies: ["Tunnels", "Wire"],
+        path: "Tests/Features/TunnelsTests", swiftSettings: standard),
+    .testTarget(
         name: "AppsTests",
         dependencies: ["Apps", "CTestStartup", "FeatureKit", "Settings", "Releases", "Balancing", "Wire"],
         path: "Tests/Features/AppsTests", swiftSettings: standard),
@@ -468,7 +471,7 @@ let tests: [Target] = [
     .testTarget(
         name: "SettingsTests",
         dependencies: [
-            "CTestStartup", "BackupRestore", "TestSupport", "Settings", "LinuxPlatform", "NodeCore", "Membership",
+            "CTestStartup", "BackupRestore", "DNS", "Tunnels", "TestSupport", "Settings", "LinuxPlatform", "NodeCore", "Membership",
             "DHCP",
             "ClusterState", "Alerting",
             "Wire",
@@ -555,7 +558,7 @@ let simulator: [Target] = [
 /// (`make fuzz`), and no other test is there; else they are tests that run the inputs which are kept.
 let isFuzzing = Context.environment["BRAMBLE_FUZZ"] != nil
 let decoders: [Target.Dependency] = [
-    "CTestStartup", "Alerts", "DeploySources", "Mirrors", "SystemUpdates",
+    "CTestStartup", "Alerts", "DeploySources", "Mirrors", "Tunnels", "SystemUpdates",
     "BackupRestore", "Telemetry", "Maintenance", "Backups", "Deploying", "Updates", "Cards", "Internet",
     "SiteCertificates", "Drill", "DNS",
     "SiteRules", "Certificates", "ClusterState", "ReverseProxy", "HTTPCore", "Outside", "HomeLink", "Homes",

@@ -33,6 +33,10 @@ package protocol Feature: Sendable {
     static func statusLines(of report: StatusReport, terminal: TerminalInfo) -> [String]?
     /// Returns its row among the details in `bramble status`; nil for none. A label has at most 12 characters.
     static func statusRow(of report: StatusReport) -> (label: String, text: String)?
+    /// Adds what its settings say about the way from the Internet.
+    static func describe(_ configuration: Configuration, in ingress: inout Ingress)
+    /// Returns how long its jobs may take to stop while the web server sends its last responses.
+    static func stopTimeout(in configuration: Configuration) -> Duration
     /// Returns the URLs of the servers that its settings name. A node asks them to tell whether it is online.
     static func outsideServers(in configuration: Configuration) -> [String]
     /// Checks this machine against its settings, for `bramble check`.
@@ -54,6 +58,8 @@ extension Feature {
     package static func makeJobs(_ context: any FeatureContext) -> [any Job] { [] }
     package static func statusLines(of report: StatusReport, terminal: TerminalInfo) -> [String]? { nil }
     package static func statusRow(of report: StatusReport) -> (label: String, text: String)? { nil }
+    package static func describe(_ configuration: Configuration, in ingress: inout Ingress) {}
+    package static func stopTimeout(in configuration: Configuration) -> Duration { .zero }
     package static func outsideServers(in configuration: Configuration) -> [String] { [] }
     package static func findings(in configuration: Configuration) -> [Finding] { [] }
     package static func serverFindings(in configuration: Configuration, leasedAddress: IPAddress?) -> [Finding] { [] }

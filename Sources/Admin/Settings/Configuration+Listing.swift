@@ -9,6 +9,11 @@ public struct ConfigurationSetting: Hashable, Sendable {
 }
 
 extension Configuration {
+    /// Whether a feature's setting with node scope differs from its default.
+    public var hasLocalFeatureSettings: Bool {
+        SettingDefinition.features.elements.contains { $0.scope == .node && $0.differs(self, Self(nodeName: "")) }
+    }
+
     /// Every setting that has a value, in listing order.
     public var settings: [ConfigurationSetting] {
         SettingDefinition.listed.compactMap { setting in

@@ -16,9 +16,6 @@ extension Configuration {
     }
 
     private func validateHTTPS(_ reader: inout SettingReader) {
-        if let problem = https.wildcardProblem(with: dns.provider) {
-            reader.report("https.names", nil, problem, severity: .warning)
-        }
         for (key, isSet) in [("redirect", https.redirectsHTTP), ("strict", https.usesHSTS)]
         where isSet && !https.isEnabled {
             let problem = SettingProblem("does nothing without HTTPS", advice: "Remove it, or remove enabled = false.")

@@ -33,19 +33,6 @@ public struct Configuration: Hashable, Sendable {
         public var ownSettings: [SettingKey] = []
     }
 
-    /// The `[hooks]` section: user commands that run when this node's role changes. Each is a program path and its
-    /// arguments, run without a shell; empty for none.
-    public struct Hooks: Hashable, Sendable {
-        /// Runs when this node becomes the leader for an address.
-        public var onLeader: [String] = []
-        /// Runs when this node becomes a backup.
-        public var onBackup: [String] = []
-        /// Runs when this node can no longer hold the address.
-        public var onFault: [String] = []
-        /// How long a hook may run before it is killed.
-        public var timeout = Duration.seconds(10)
-    }
-
     /// The `[site]` section: the site's source directory and how it is served.
     public struct Site: Hashable, Sendable {
         /// The directory that is published as the site's release.
@@ -177,8 +164,6 @@ public struct Configuration: Hashable, Sendable {
     @Boxed public var node: NodeSettings
     /// `[floating]`
     @Boxed public var floating = Floating()
-    /// `[hooks]`
-    @Boxed public var hooks = Hooks()
     /// `[site]`
     @Boxed public var site = Site()
     /// Each `[[protect]]`: the paths that need a password.
@@ -191,8 +176,6 @@ public struct Configuration: Hashable, Sendable {
     public var apps: [App] = []
     /// Each `[[service]]`
     public var services: [Service] = []
-    /// Each `[[tunnel]]`
-    public var tunnels: [Tunnel] = []
     /// `[git]`
     @Boxed public var git = Git()
     /// `[http]`
@@ -201,8 +184,6 @@ public struct Configuration: Hashable, Sendable {
     @Boxed public var https = HTTPS()
     /// `[dashboard]`
     @Boxed public var dashboard = DashboardSettings()
-    /// `[dns]`
-    @Boxed public var dns = DNS()
     /// How long a failure must last until it is reported.
     public var alertDelay = Duration.seconds(30)
     /// `[lights]`

@@ -23,15 +23,12 @@ extension Configuration {
             // The listing omits password hashes, the environment of apps and the options of virtual hosts.
             if old == new, setting.path == "protect", protect != newer.protect {
                 (old, new) = ("old passwords", "new passwords")
-            } else if old == new,
-                setting.path == "dns.secret" && dns.secret != newer.dns.secret
-                    || setting.path == "backup.secret" && setting.differs(self, newer)
-                    || setting.path == "alerts.heartbeat" && setting.differs(self, newer)
+            } else if old == new, setting.isSecret, setting.scope == .cluster, !setting.key.isEmpty,
+                setting.differs(self, newer)
             {
                 (old, new) = ("old secret", "new secret")
             } else if old == new,
                 setting.path == "sites" && hosts != newer.hosts || setting.path == "app" && apps != newer.apps
-                    || setting.path == "tunnel" && tunnels != newer.tunnels
                     || setting.entries != nil && setting.differs(self, newer)
             {
                 (old, new) = ("old settings", "new settings")

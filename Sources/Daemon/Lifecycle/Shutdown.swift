@@ -58,10 +58,11 @@ final class Shutdown: Sendable {
 
 extension Configuration {
     /// The maximum duration of a graceful shutdown. First tunnels' connectors stop, and handed-over addresses drain. Then the web
-    /// server's last responses finish in parallel with two hooks: one that may be running, and the final one.
+    /// server's last responses finish in parallel with the features' last work.
     var maxShutdownDuration: Duration {
-        let connectors = tunnels.isEmpty ? .zero : ConnectorLifecycle.maxStopDuration(drainTimeout: http.drainTimeout)
-        let responses = max(http.drainTimeout, (hooks.timeout + Hooks.gracePeriod) * 2)
+        let connectors =
+            ingress.connectors.isEmpty ? .zero : ConnectorLifecycle.maxStopDuration(drainTimeout: http.drainTimeout)
+        let responses = Features.all.map { $0.stopTimeout(in: self) }.reduce(http.drainTimeout, max)
         return connectors + http.drainTimeout + responses + .seconds(5)
     }
 }

@@ -31,8 +31,7 @@ final class WebService: Service {
 
         init(_ configuration: Configuration) {
             (http, https) = (configuration.http, configuration.https)
-            connectorPorts = Dictionary(configuration.tunnels.map { ($0.port, ConnectorTrust($0)) }) { first, _ in first
-            }
+            connectorPorts = Dictionary(configuration.ingress.connectors.map { ($0.port, $0.trust) }) { first, _ in first }
         }
 
         func serverConfiguration(from base: HTTPServer.Configuration, _ log: AccessLog?) -> HTTPServer.Configuration {
@@ -160,21 +159,6 @@ extension HTTPServer.Configuration {
         (headTimeout, idleTimeout) = (limits.requestTimeout, limits.idleTimeout)
         (writeTimeout, maximumBufferedBytes) = (limits.writeTimeout, limits.maxBufferedBytes)
         (uploadTimeout, maximumUploadSize) = (limits.uploadTimeout, UInt64(limits.maxUploadSize))
-    }
-}
-
-extension ConnectorTrust {
-    /// Creates the trust for the requests at a tunnel's port.
-    fileprivate init(_ tunnel: Configuration.Tunnel) {
-        self.init()
-        for header in tunnel.trustedHeaders {
-            switch header {
-            case .cfConnectingIP: addressHeader = .cfConnectingIP
-            case .realIP: addressHeader = .realIP
-            case .forwardedFor: addressHeader = .forwardedFor
-            case .forwardedProto: includesScheme = true
-            }
-        }
     }
 }
 

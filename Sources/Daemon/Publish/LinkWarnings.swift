@@ -1,3 +1,4 @@
+internal import FeatureKit
 internal import NodeCore
 internal import Publishing
 internal import Releases
@@ -21,7 +22,7 @@ enum LinkWarnings {
             let others = (publisher.daemonState.snapshot.node?.site.hosts ?? []).compactMap(\.site)
             let taken = (others + configuration.hosts.flatMap(\.aliases)).map(\.description)
             let appNames = configuration.apps.flatMap(\.hosts).map(\.description)
-            context.hosts = (configuration.https.names + configuration.dns.names).filter {
+            context.hosts = (configuration.https.names + configuration.ingress.dnsNames).filter {
                 !taken.contains($0) && !appNames.contains($0)
             }
         }

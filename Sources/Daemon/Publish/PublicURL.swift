@@ -28,7 +28,6 @@ extension VisitorNames {
                 AppSite.app(of: $0) == nil
             },
             certified: snapshot.certifiedNames, hasOwnCertificate: snapshot.ownCertificates?.primary != nil,
-            tunneled: node.records.names(for: TunnelNames.stateKey))
-        forwardsPorts = snapshot.jobs.first((any PublicAddressAccess).self)?.forwardsPorts(in: configuration) ?? false
+            tunneled: node.records.names(for: VisitorNames.tunneledKey))
     }
 }

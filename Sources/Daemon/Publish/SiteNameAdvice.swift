@@ -20,7 +20,7 @@ struct SiteNameAdvice {
         let announced = names.configuration.floating.mdnsName.flatMap { HostName($0 + ".local") }
         let unchecked = hosts.filter { includesUnchecked && !checked.contains($0) && $0 != announced }
         // The names in `[dns]` have their own conditions.
-        let managed = names.configuration.dns.hasProvider ? names.configuration.dns.names : []
+        let managed = names.ingress.dnsProvider == nil ? [] : names.ingress.dnsNames
         let missing = hosts.filter { checked.contains($0) && unresolved.contains($0) && !$0.isCovered(by: managed) }
         return [reminder(unchecked), record(missing), certificate(hosts)].compactMap { $0 }
     }
@@ -61,12 +61,11 @@ struct SiteNameAdvice {
 
     private func record(_ hosts: [HostName]) -> String? {
         guard !hosts.isEmpty else { return nil }
-        let dns = names.configuration.dns
         let fix =
-            if names.configuration.tunnels.contains(where: { $0.kind == .cloudflare }) {
+            if names.ingress.connectors.contains(where: \.isCloudflare) {
                 "Add a public hostname to your tunnel at Cloudflare."
-            } else if dns.hasProvider {
-                "Add \(Self.adding(hosts, to: "dns.names", dns.names))."
+            } else if names.ingress.dnsProvider != nil {
+                "Add \(Self.adding(hosts, to: "dns.names", names.ingress.dnsNames))."
             } else {
                 "At your DNS provider, add an A record with \(names.hasProxy ? "your proxy's" : "your") public address."
             }

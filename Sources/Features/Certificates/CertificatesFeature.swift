@@ -2,12 +2,10 @@ package import Alerting
 package import ArgumentParser
 package import ControlAPI
 package import FeatureKit
-internal import Internet
 
 /// Gives the web server its certificates: the owner's, from the cluster's CA, or from an ACME server.
 package enum CertificatesFeature: Feature {
     package static let name = "certificates"
-    package static var dependencies: [any Feature.Type] { [InternetFeature.self] }
     package static var conditions: [Condition.Code] { [.certificate, .homeCertificate] }
     package static var commands: [any ParsableCommand.Type] { [CertificateCommand.self] }
 

@@ -8,7 +8,7 @@ internal import Wire
 
 /// Everything that the DNS work depends on. It starts anew when any of this changes.
 struct DNSInputs: Equatable, Sendable {
-    let dns: Configuration.DNS
+    let dns: DNSSettings
     /// Whether the site is served over HTTPS.
     let hasHTTPS: Bool
     /// Whether visitors depend on HTTPS, so that a home doesn't work without it.

@@ -14,7 +14,7 @@ struct ProviderCallRunner: Sendable {
     /// The names that are CNAMEs for another name in `[dns]`, with their targets. They need no records of their own.
     let aliases = LatestValue([String: String]())
     private let hasHTTPS: Bool
-    private let settings: Configuration.DNS
+    private let settings: DNSSettings
 
     /// Creates a runner; nil without a provider. It keeps the clients of `previous` if `[dns]` is the same, because they
     /// remember the pauses that the provider has asked for.

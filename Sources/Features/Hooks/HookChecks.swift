@@ -6,7 +6,7 @@ internal import SystemPackage
 /// Checks that the user's hooks can be run.
 enum HookChecks {
     /// A finding for each configured hook.
-    static func findings(_ hooks: Configuration.Hooks) -> [Finding] {
+    static func findings(_ hooks: HookSettings) -> [Finding] {
         HookKind.allCases.compactMap { kind in
             kind.command(in: hooks).first.map { checkProgram($0, subject: "hook \(kind.key)") }
         }

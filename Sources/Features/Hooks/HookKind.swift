@@ -13,7 +13,7 @@ enum HookKind: String, CaseIterable, Sendable {
     var key: String { "on_\(rawValue)" }
 
     /// Returns the hook's program and arguments; empty if it isn't configured.
-    func command(in hooks: Configuration.Hooks) -> [String] {
+    func command(in hooks: HookSettings) -> [String] {
         switch self {
         case .leader: hooks.onLeader
         case .backup: hooks.onBackup

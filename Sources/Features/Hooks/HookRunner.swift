@@ -12,7 +12,7 @@ internal import Wire
 /// At shutdown, pending hooks still run, each within its deadline, so that a leader's last hook reports the end of its
 /// leadership.
 final class HookRunner: Job, NodeObserver {
-    private let settings: Mutex<Configuration.Hooks>
+    private let settings: Mutex<HookSettings>
     private let results = Mutex(HookStats())
     private let nodeName: String
     private let logger: Logger
@@ -25,7 +25,7 @@ final class HookRunner: Job, NodeObserver {
 
     /// `dropPrivileges` runs on the hook thread and returns nil on success. Tests replace it.
     init(
-        _ hooks: Configuration.Hooks, nodeName: String, logger: Logger,
+        _ hooks: HookSettings, nodeName: String, logger: Logger,
         dropPrivileges: @escaping @Sendable () -> SystemError? = { Capabilities.dropAll() }
     ) {
         (self.nodeName, self.logger, self.dropPrivileges) = (nodeName, logger, dropPrivileges)
@@ -36,9 +36,9 @@ final class HookRunner: Job, NodeObserver {
     /// Hooks keep running while the web server drains.
     var stopStage: StopStage { .afterWebServer }
     var stats: HookStats { results.withLock { $0 } }
-    private var hooks: Configuration.Hooks { settings.withLock { $0 } }
+    private var hooks: HookSettings { settings.withLock { $0 } }
 
-    private static func hasCommand(_ hooks: Configuration.Hooks) -> Bool {
+    private static func hasCommand(_ hooks: HookSettings) -> Bool {
         HookKind.allCases.contains { !$0.command(in: hooks).isEmpty }
     }
 
@@ -46,7 +46,7 @@ final class HookRunner: Job, NodeObserver {
 
     /// Uses these settings for the hooks that start from now on. The status forgets the last result of a changed
     /// command. Never blocks.
-    func update(_ new: Configuration.Hooks) {
+    func update(_ new: HookSettings) {
         let before = settings.withLock { hooks in
             defer { hooks = new }
             return hooks
@@ -140,7 +140,7 @@ final class HookRunner: Job, NodeObserver {
 
     /// Logs the result of a hook that started with `settings`, and records it for the status unless the command has
     /// changed since.
-    private func report(_ result: HookResult, of settings: Configuration.Hooks) {
+    private func report(_ result: HookResult, of settings: HookSettings) {
         let command = result.call.kind.command(in: settings)
         if command == result.call.kind.command(in: hooks) { results.withLock { $0.record(result) } }
         let text = result.message(command: command, timeout: settings.timeout)

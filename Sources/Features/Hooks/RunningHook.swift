@@ -8,7 +8,7 @@ struct RunningHook {
     let call: HookCall
     let child: ChildProcess
     /// The settings with which it started.
-    let settings: Configuration.Hooks
+    let settings: HookSettings
     let startedAt: Instant
     /// When the process is next signalled: first to terminate, then to kill it. Nil after both.
     private(set) var deadline: Instant?
@@ -18,7 +18,7 @@ struct RunningHook {
     /// Whether the poller reports the process's output and exit. If not, the process is polled periodically.
     var isWatched = false
 
-    init(_ call: HookCall, _ child: ChildProcess, settings: Configuration.Hooks, at now: Instant) {
+    init(_ call: HookCall, _ child: ChildProcess, settings: HookSettings, at now: Instant) {
         self.call = call
         self.child = child
         startedAt = now
@@ -54,7 +54,7 @@ struct RunningHook {
     mutating func enforceDeadline(at now: Instant) {
         guard let due = deadline, due <= now else { return }
         child.terminate(force: hasTimedOut)
-        deadline = hasTimedOut ? nil : now.advanced(by: Configuration.Hooks.gracePeriod)
+        deadline = hasTimedOut ? nil : now.advanced(by: HookSettings.gracePeriod)
         hasTimedOut = true
     }
 

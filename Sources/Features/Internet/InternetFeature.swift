@@ -39,6 +39,10 @@ package enum InternetFeature: OutsideCheckCommand {
         report[.forwarding].map { ("router", $0.text) }
     }
 
+    package static func describe(_ configuration: Configuration, in ingress: inout Ingress) {
+        ingress.forwardsPorts = configuration.internet.forwardsPorts
+    }
+
     package static func checkOutside(_ name: HostName?, json: Bool, options: DaemonOptions) throws {
         if isatty(STDERR_FILENO) == 1 { Output.writeDiagnostic("Checking. This can take half a minute.") }
         let facts = try options.send(CheckOutside(site: name), timeout: .seconds(150))

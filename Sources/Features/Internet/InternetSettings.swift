@@ -49,7 +49,16 @@ extension InternetSettings {
             help: "whether the cluster [asks your router](internet.md#let-bramble-forward-the-ports) to forward ports "
                 + "80 and 443 to the floating address",
             comment: "Whether to ask your router, by UPnP or NAT-PMP, to forward ports 80 and 443. Then everybody on "
-                + "the Internet can open the site."),
+                + "the Internet can open the site."
+        )
+        .heldAfterRestore(as: "port forwarding")
+        .whenRemoved("Your router is no longer asked to let in visitors from the Internet.")
+        .convertingPasted { fields in
+            PastedSettings.convert("echo_servers", in: &fields, with: Pasted.url)
+            PastedSettings.convert("stun_servers", in: &fields) {
+                $0.contains(".") ? String($0.trimmingPrefix("stun:")) : $0
+            }
+        },
         SettingDefinition(
             "internet.address", \.internet.fixedAddresses,
             .value(.stringOrList, parseAddresses, format: formatAddresses), [.reloadable],
@@ -73,7 +82,7 @@ extension InternetSettings {
         SettingDefinition(
             "internet.check_interval", \.internet.checkInterval, .duration(from: .seconds(1), to: .seconds(3600)),
             [.reloadable], help: "how often one of them, or the router, is asked whether it has changed"),
-    ]
+    ].map { $0.placed(before: "protect") }
 
     /// Parses one address, or a list with at most one of each family. An empty string means none.
     static func parseAddresses(_ node: TOMLNode) throws(SettingProblem) -> [IPAddress] {

@@ -6,7 +6,7 @@ internal import Wire
 /// The settings that `bramble tunnel add` writes.
 struct TunnelEntry {
     /// The connector's program.
-    var kind = Configuration.Tunnel.Kind.command
+    var kind = TunnelSettings.Kind.command
     /// The connector's secret; empty for none.
     var token = ""
     /// The shell command; empty for a built-in kind.
@@ -24,11 +24,11 @@ struct TunnelEntry {
         // Each tunnel gets two ports, because cloudflared needs the next one.
         let used = Set(tunnels.flatMap { [$0.port, $0.port &+ 1] } + (status.apps ?? []).map(\.port))
         // Other homes don't know the unshared tunnel's port, so it lies below those that they choose.
-        let start = Configuration.Tunnel.defaultPort - (name == Configuration.Tunnel.unsharedName ? 2 : 0)
+        let start = TunnelSettings.defaultPort - (name == TunnelSettings.unsharedName ? 2 : 0)
         let free = stride(from: start, to: .max - 1, by: 2).first {
             used.isDisjoint(with: [$0, $0 + 1])
         }
-        port = tunnels.first { $0.name == name }?.port ?? free ?? Configuration.Tunnel.defaultPort
+        port = tunnels.first { $0.name == name }?.port ?? free ?? TunnelSettings.defaultPort
     }
 
     /// Whether cloudflared can be downloaded from this URL of a folder.

@@ -53,6 +53,8 @@ final class TunnelJob: Job, ConnectorManager {
 
     var runningCount: Int { state.withLock { $0.runningCount } }
 
+    func fetchHostNames() async -> [HostName]? { await TunnelNames.fetch(context.node.view.configuration) }
+
     func setPrograms(_ hosts: [HostedSite]) {
         var releases: [String: ReleaseID] = [:]
         for host in hosts {

@@ -1,12 +1,12 @@
 internal import ControlAPI
 internal import Outside
-package import Settings
-package import Wire
+internal import Settings
+internal import Wire
 
 /// Reads the public host names of the shared Cloudflare tunnels from `cloudflared`.
 ///
 /// The owner enters them in Cloudflare's dashboard, so they may be in no setting.
-package enum TunnelNames {
+enum TunnelNames {
     /// The response to `/config` at the connector's metrics port.
     private struct ConnectorConfig: Decodable {
         struct Rule: Decodable {
@@ -26,11 +26,8 @@ package enum TunnelNames {
 
     private static let client = OutsideHTTPClient()
 
-    /// The job state in which the worker stores the names for all nodes.
-    package static let stateKey = "tunnel-names"
-
     /// Asks this node's connectors; nil if one doesn't answer.
-    package static func fetch(_ configuration: Configuration) async -> [HostName]? {
+    static func fetch(_ configuration: Configuration) async -> [HostName]? {
         var names: [HostName] = []
         for tunnel in configuration.tunnels where tunnel.isShared {
             guard let port = tunnel.readinessPort else { continue }

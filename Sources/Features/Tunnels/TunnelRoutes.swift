@@ -82,7 +82,7 @@ final class TunnelRoutes: Sendable {
     /// Returns the tunnel's name, and the pseudo host of its program. The error omits the name, which may be a token.
     private func target(of call: Call) throws(APIError) -> (name: String, program: HostName) {
         let name = Pasted.name(try call.required("name"))
-        guard Configuration.Tunnel.isValidName(name), let host = AppSite.host(ofTunnel: name) else {
+        guard TunnelSettings.isValidName(name), let host = AppSite.host(ofTunnel: name) else {
             throw .invalid("A tunnel's name has 1 to 24 small letters, digits and hyphens.")
         }
         return (name, host)

@@ -65,7 +65,7 @@ package struct TunnelStatus: Codable, Hashable, Sendable {
     var connectors: [Connector]
 
     /// Whether the connector is cloudflared.
-    var isCloudflare: Bool { kind == Configuration.Tunnel.Kind.cloudflare.rawValue }
+    var isCloudflare: Bool { kind == TunnelSettings.Kind.cloudflare.rawValue }
 
     /// The URL to which the connector must send visitors.
     var service: String { "http://localhost:\(port)" }

@@ -44,7 +44,7 @@ enum TunnelStatusBuilder {
             }
         }
         let isDown = !tunnel.isConnected
-        let isShared = tunnel.name != Configuration.Tunnel.unsharedName
+        let isShared = tunnel.name != TunnelSettings.unsharedName
         let user = isShared ? "visitor" : "other home"
         let effect = isDown ? "No \(user) reaches this cluster through it." : "Visitors reach the other nodes."
         var found = groups.map {

@@ -2,8 +2,8 @@ package import Alerting
 package import ArgumentParser
 package import ControlAPI
 package import FeatureKit
-internal import Internet
 package import OperatorTools
+package import Settings
 
 /// Brings visitors from the Internet to all nodes, through a connector such as cloudflared.
 ///
@@ -11,11 +11,9 @@ package import OperatorTools
 /// The daemon asks for that unit as it does for an app's, through `ProgramDirectory`. The command and the secrets go
 /// through a socket in the tunnel's directory, so root never parses them. Each message renews a lease of four seconds.
 /// When the socket closes or the lease ends, the supervisor stops the connector.
-///
-/// `[[tunnel]]` is in `Settings`, because the web server listens on its ports.
 package enum TunnelsFeature: Feature {
     package static let name = "tunnels"
-    package static var dependencies: [any Feature.Type] { [InternetFeature.self] }
+    package static var settings: [SettingDefinition] { [TunnelSettings.definition] }
     package static var conditions: [Condition.Code] { [.tunnelDegraded] }
     package static var statusFields: [any AnyStatusField] { [StatusField.tunnels] }
     package static var commands: [any ParsableCommand.Type] { [TunnelCommand.self] }
@@ -31,6 +29,12 @@ package enum TunnelsFeature: Feature {
 
     package static func statusLines(of report: StatusReport, terminal: TerminalInfo) -> [String]? {
         report[.tunnels].map { TunnelTable(tunnels: $0, terminal: terminal).lines }
+    }
+
+    package static func describe(_ configuration: Configuration, in ingress: inout Ingress) {
+        ingress.connectors = configuration.tunnels.map {
+            Ingress.Connector(name: $0.name, port: $0.port, trust: $0.trust, isCloudflare: $0.kind == .cloudflare)
+        }
     }
 }
 

@@ -19,20 +19,18 @@ final class ForwardingAdviceJob: Job {
 
     init(_ context: any FeatureContext) {
         self.context = context
-        isForwarding = LatestValue(context.publicAddress.forwardsPorts(in: context.node.view.configuration))
+        isForwarding = LatestValue(context.node.view.configuration.ingress.forwardsPorts)
     }
 
     private static func key(_ port: UInt16) -> String { "open-port-\(port)" }
 
     func stateKeys(in configuration: Configuration) -> [String] {
-        context.publicAddress.forwardsPorts(in: configuration) ? Self.ports.map(Self.key) : []
+        configuration.ingress.forwardsPorts ? Self.ports.map(Self.key) : []
     }
 
     var subscriptions: [SettingsSubscription] {
         [
-            SettingsSubscription(to: \.self) { [self] in
-                isForwarding.publish(context.publicAddress.forwardsPorts(in: $0))
-            }
+            SettingsSubscription(to: \.ingress.forwardsPorts) { [self] in isForwarding.publish($0) }
         ]
     }
 

@@ -76,7 +76,7 @@ struct VisitorAddressBuilder {
             let isGone =
                 node.records[.link(to: home.id)]?.isReachable != true && relay == nil && problem(.offline) == nil
             return Self.entry(
-                .home, home.name, url: names.configuration.dns.homeNames[home.name].map { "http://\($0)/" },
+                .home, home.name, url: names.ingress.homeNames[home.name].map { "http://\($0)/" },
                 problem: isGone ? "It can't be reached." : nil, doubt: problem(.offline))
         }
     }

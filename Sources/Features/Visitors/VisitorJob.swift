@@ -25,7 +25,7 @@ final class VisitorJob: Job {
 
     func stateKeys(in configuration: Configuration) -> [String] {
         [
-            Self.stateKey, LANChecker.firewallKey, TunnelNames.stateKey, PublicChecker.knownKey,
+            Self.stateKey, LANChecker.firewallKey, VisitorNames.tunneledKey, PublicChecker.knownKey,
             PublicChecker.hairpinKey, VisitorNames.unresolvedKey,
         ]
     }
@@ -58,9 +58,9 @@ final class VisitorJob: Job {
     {
         // The stored names stay as they are while a connector doesn't answer.
         if context.changes.worker.runsJobs,
-            let names = await TunnelNames.fetch(context.node.view.configuration)
+            let names = await context.jobs.first((any ConnectorManager).self)?.fetchHostNames()
         {
-            await context.node.setNames(Array(names.prefix(VisitorNames.maxPublicCount)), for: TunnelNames.stateKey)
+            await context.node.setNames(Array(names.prefix(VisitorNames.maxPublicCount)), for: VisitorNames.tunneledKey)
         }
         guard let node = context.node.view.node else { return true }
         let names = context.sites.visitorNames(on: node)

@@ -55,7 +55,7 @@ enum GeneratedFiles {
 
     /// The settings in the order for readers, with `[hooks]` near the end.
     private static let documented = SettingDefinition.listed
-        .moving(SettingDefinition.hooks.map(\.path), before: "log.level")
+        .moving(SettingDefinition.all.filter { $0.section == "hooks" }.map(\.path), before: "log.level")
 
     /// The text of `overlays/bootfs/bramble.toml`, in which every setting is commented out.
     static var shippedFile: String {

@@ -39,11 +39,11 @@ struct HomeConditionTests {
         _ = try editor.admit(identities[1].publicKey, addresses: [], with: secret)
         var replica = RecordReplica(node: Self.oak, keyFingerprint: 1)
         replica.write(HomeLinkRecord(isReachable: isUp, since: 1), to: .link(to: identities[1].id))
-        replica.write(JobState(Array("www.example.org".utf8), after: nil), to: RecordKey(TunnelNames.stateKey))
+        replica.write(JobState(Array("www.example.org".utf8), after: nil), to: RecordKey(VisitorNames.tunneledKey))
         let found = conditions(editor.stored, replica.records)
         #expect(found.map(\.code) == [isUp ? .homeAddress : .homeGone])
-        #expect(found.first?.details.contains("tunnel add \(Configuration.Tunnel.unsharedName)") == true)
-        #expect(AppSite.unshared.contains(AppSite.host(ofTunnel: Configuration.Tunnel.unsharedName)))
+        #expect(found.first?.details.contains("tunnel add \(Ingress.Connector.unsharedName)") == true)
+        #expect(AppSite.unshared.contains(AppSite.host(ofTunnel: Ingress.Connector.unsharedName)))
     }
 
     @Test func twoHomesThatJoinedWithOneCodeAndLagBehind() throws {

@@ -14,7 +14,7 @@ import Testing
     init() throws { directory = try TemporaryFolder() }
 
     @Test("without hooks there is nothing to say")
-    func none() { #expect(HookChecks.findings(Configuration.Hooks()).isEmpty) }
+    func none() { #expect(HookChecks.findings(HookSettings()).isEmpty) }
 
     @Test(
         "a program that could not be run, or that everyone could change, is a problem",
@@ -26,7 +26,7 @@ import Testing
         let path = directory.file("hook")
         try TestFiles.write("#!/bin/sh\n", to: path)
         chmod(path, mode)
-        var hooks = Configuration.Hooks()
+        var hooks = HookSettings()
         hooks.onFault = [path, "now"]
         let findings = HookChecks.findings(hooks)
         #expect(findings.map(\.severity) == [severity] && findings[0].subject == "hook on_fault")

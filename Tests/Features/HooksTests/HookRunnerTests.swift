@@ -25,9 +25,9 @@ import Wire
 
     /// Runs the hooks of these transitions of one address, and answers what came of them when all have ended.
     private func run(
-        _ hooks: Configuration.Hooks,
+        _ hooks: HookSettings,
         _ transitions: [(RouterState, RouterState, TransitionReason)] = [(.backup, .active, .activeSilent)],
-        refusal: SystemError? = nil, changedTo changed: Configuration.Hooks? = nil
+        refusal: SystemError? = nil, changedTo changed: HookSettings? = nil
     ) async throws -> HookStats {
         let runner = HookRunner(
             hooks, nodeName: "pi",
@@ -48,8 +48,8 @@ import Wire
         return runner.stats
     }
 
-    private func hooks(_ command: [String], deadline: Duration = .seconds(20)) -> Configuration.Hooks {
-        var hooks = Configuration.Hooks()
+    private func hooks(_ command: [String], deadline: Duration = .seconds(20)) -> HookSettings {
+        var hooks = HookSettings()
         hooks.onLeader = command
         hooks.timeout = deadline
         return hooks

@@ -1,4 +1,5 @@
 import Testing
+@testable import Tunnels
 import Wire
 
 @testable import FeatureKit

@@ -1,6 +1,7 @@
 import Balancing
 import LinuxPlatform
 import Settings
+@testable import Tunnels
 import WebServer
 import Wire
 
@@ -36,7 +37,7 @@ extension FuzzTarget {
     } check: { bytes throws(Violation) in
         try require(Processor(elfHeader: bytes) == nil || bytes.starts(with: Processor.elfMagic), "not an ELF file")
         guard let token = CloudflareToken.find(in: String(decoding: bytes, as: UTF8.self)) else { return }
-        try require(token.utf8.count <= Configuration.Tunnel.maxTokenSize, "the token is too long")
+        try require(token.utf8.count <= TunnelSettings.maxTokenSize, "the token is too long")
         try require(CloudflareToken.find(in: token) == token, "the token changes")
     }
 }

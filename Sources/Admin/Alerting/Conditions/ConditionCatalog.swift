@@ -1,4 +1,5 @@
-/// The codes that no feature declares. A test compares all codes with `docs/reference/troubleshooting.md`.
+/// The codes of the core, and those that several features report or name as causes.
+/// A test compares all codes with `docs/reference/troubleshooting.md`.
 extension Condition.Code {
     // MARK: - The home and its nodes
 
@@ -123,9 +124,6 @@ extension Condition.Code {
     package static let dnsProvider = Self(
         "dns_provider", .risk, .dns, "Bramble can't update DNS", causes: [.offline, .isolated])
     package static let dnsName = Self("dns_name", .risk, .dns, "Bramble can't update %", causes: [.dnsProvider])
-    package static let dnsFailover = Self(
-        "dns_failover", .risk, .outside, "The homes can't replace each other", delay: 4,
-        causes: [.offline, .nodeOffline, .homeGone, .dnsProvider])
     package static let nodeOffline = Self(
         "node_offline", .risk, .nodes, "% can't reach the Internet", of: .node, fix: .drain, traits: .local,
         causes: [.offline])
@@ -167,7 +165,6 @@ extension Condition.Code {
     package static let changeConflict = Self(
         "change_conflict", .advice, .history, "% was set in two places", traits: .notice)
     package static let settingsTrial = Self("settings_trial", .advice, .history, "A change will be undone")
-    package static let dnsRecord = Self("dns_record", .advice, .dns, "% also points elsewhere")
 
     // MARK: - A condition that only a newer version knows
 
@@ -183,11 +180,11 @@ extension Condition.Code {
         .appMissing, .serviceDown, .releaseBehind, .releasePort, .releaseDamaged, .siteFolder, .filesSkipped, .webPort,
         .accessLog, .visitFailed, .settingsFile, .editRefused, .settingsRemoved,
         .settingsConflict, .settingsBehind, .settingsDiffer, .settingsDamaged, .stateLost, .stateRepaired, .sharedFile,
-        .tunnelDown, .dnsProvider, .dnsName, .dnsFailover, .nodeOffline,
+        .tunnelDown, .dnsProvider, .dnsName, .nodeOffline,
         .undervoltage, .heat, .cardFull, .cardFailing, .cardReadOnly, .updating, .drained, .joinRequest,
         .awaitingAdmission, .foreignTraffic, .nameTaken, .nodeLimited, .pagesClosed, .netlifyRules, .siteContent,
         .settingUnused, .releaseConflict,
-        .changeConflict, .settingsTrial, .dnsRecord,
+        .changeConflict, .settingsTrial,
         .unknown,
     ]
 }

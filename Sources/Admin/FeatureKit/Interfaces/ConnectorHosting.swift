@@ -22,6 +22,8 @@ package protocol ConnectorManager: Sendable {
     /// The number of connectors that run on this node.
     var runningCount: Int { get }
 
+    /// Asks this node's connectors for the public names of the shared tunnels; nil if one doesn't answer.
+    func fetchHostNames() async -> [HostName]?
     /// Takes the tunnels' programs from the list of all hosted sites.
     func setPrograms(_ hosts: [HostedSite])
     /// Records the connectors of another node.

@@ -1,4 +1,3 @@
-package import Settings
 package import Wire
 
 /// The addresses at which visitors from the Internet reach this home, and the router's port mappings.
@@ -10,8 +9,6 @@ package protocol PublicAddressAccess: Sendable {
     /// The external ports that the router forwards, and the warnings about that; nil unless this node maintains them.
     var forwarding: (ports: [UInt16], problems: [String])? { get }
 
-    /// Whether the settings ask the router to forward ports.
-    func forwardsPorts(in configuration: Configuration) -> Bool
     /// Keeps the addresses current until the task is cancelled. Calls `onChange` after the first check and each change.
     func watch(_ onChange: ([IPAddress]) async -> Void) async
     /// Makes the next check due now, because the address may have changed. Does nothing while nobody watches.

@@ -6,32 +6,33 @@ package import Wire
 /// The host names under which people open the cluster, and what the settings promise for each.
 package struct VisitorNames: Sendable {
     package let configuration: Configuration
+    package let ingress: Ingress
     /// The hosts that have a published site.
     package var sites: [HostName]
     /// The names in the owner's certificate, or in the one from ACME.
     package var certified: [String]
     package var hasOwnCertificate: Bool
-    /// The result of ``TunnelNames``.
+    /// The names that the shared tunnels have at their provider.
     package var tunneled: [HostName]
-    /// Whether the settings ask the router to forward ports.
-    package var forwardsPorts = false
 
     /// The max number of names that are checked from outside.
     package static let maxPublicCount = 16
     /// The job state with the public names that have no address.
     package static let unresolvedKey = "unresolved-names"
+    /// The job state in which the worker stores `tunneled` for all nodes.
+    package static let tunneledKey = "tunnel-names"
 
     package init(
         configuration: Configuration, sites: [HostName], certified: [String] = [], hasOwnCertificate: Bool = false,
         tunneled: [HostName] = []
     ) {
-        (self.configuration, self.sites, self.tunneled) = (configuration, sites, tunneled)
+        (self.configuration, ingress, self.sites, self.tunneled) = (configuration, configuration.ingress, sites, tunneled)
         (self.certified, self.hasOwnCertificate) = (certified, hasOwnCertificate)
     }
 
     /// All names, without wildcards.
     package var all: [HostName] {
-        let named = (configuration.dns.names + configuration.https.names).compactMap { HostName($0) }
+        let named = (ingress.dnsNames + configuration.https.names).compactMap { HostName($0) }
         let aliases = configuration.hosts.filter { sites.contains($0.host) }.flatMap(\.aliases)
         var seen = Set<HostName>()
         return (named + sites + aliases + configuration.apps.flatMap(\.allRoutes).map(\.host))
@@ -44,19 +45,19 @@ package struct VisitorNames: Sendable {
     /// The names to check from outside; empty unless a setting puts the cluster on the Internet.
     package var publicNames: [HostName] {
         let isPublic =
-            configuration.dns.hasProvider || !configuration.https.names.isEmpty || !configuration.tunnels.isEmpty
-            || forwardsPorts
+            ingress.dnsProvider != nil || !configuration.https.names.isEmpty || !ingress.connectors.isEmpty
+            || ingress.forwardsPorts
         var seen = Set<HostName>()
         let names = (configured + tunneled).filter { seen.insert($0).inserted }
         return isPublic ? Array(names.filter(\.isPublic).prefix(Self.maxPublicCount)) : []
     }
 
     /// Whether visitors may come through a proxy, which has its own certificate.
-    package var hasProxy: Bool { !configuration.tunnels.isEmpty || !configuration.http.trustedProxies.isEmpty }
+    package var hasProxy: Bool { !ingress.connectors.isEmpty || !configuration.http.trustedProxies.isEmpty }
 
     /// Whether the settings say that the name leads here from the Internet. Any other may be for the LAN only.
     package func mustBePublic(_ name: HostName) -> Bool {
-        if configuration.dns.hasProvider { return configuration.dns.names.contains("\(name)") }
+        if ingress.dnsProvider != nil { return ingress.dnsNames.contains("\(name)") }
         // Without a provider, the certificate was validated over HTTP.
         return !hasOwnCertificate && certified.contains("\(name)")
     }

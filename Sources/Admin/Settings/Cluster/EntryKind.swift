@@ -9,10 +9,9 @@ struct EntryKind: Hashable {
     static let sites = Self("sites")
     static let app = Self("app")
     static let service = Self("service")
-    static let tunnel = Self("tunnel")
     /// The features' sections.
     static let features = SettingDefinition.all.filter { $0.entries != nil }.map { Self($0.path) }
-    static let allCases = [sites, app, service, tunnel] + features
+    static let allCases = [sites, app, service] + features
 
     private init(_ rawValue: String) { self.rawValue = rawValue }
 
@@ -85,7 +84,6 @@ struct EntryKind: Hashable {
             var defaults = Configuration.Service()
             defaults.targetPort = UInt16(key.parts[1]) ?? 0
             return Self.canonical(table, SectionField.service, defaults: defaults)
-        case .tunnel: return Self.canonical(table, SectionField.tunnel, defaults: Configuration.Tunnel())
         case .app:
             var result = Self.canonical(table, SectionField.app(), defaults: Configuration.App())
             // An app must have one of these fields. An empty list is how a file says that visitors can't open the app.

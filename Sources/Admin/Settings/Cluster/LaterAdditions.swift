@@ -35,8 +35,9 @@ public struct LaterAdditions: Sendable {
         guard let definition = key.definition, ![.string, .list, .stringOrList].contains(definition.type) else {
             return false
         }
-        return !key.canLockOut && definition.key != "port" && definition.lossText == nil
-            && !["dns", "backup", "internet"].contains(definition.section)
+        let sectionHead = SettingDefinition.all.first { $0.section == definition.section }
+        return !key.canLockOut && definition.key != "port" && definition.rules.lossText == nil
+            && sectionHead?.rules.heldName == nil
     }
 
     /// Parses a value; nil if it is missing or only states the default.

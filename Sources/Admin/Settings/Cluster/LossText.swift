@@ -24,13 +24,12 @@ enum LossText {
         case .sites: nil
         case .app: "The app \(name) is removed, so visitors no longer reach it."
         case .service: "The service at port \(name) no longer answers at the floating address."
-        case .tunnel: "The tunnel \(name) is removed, so visitors from the Internet no longer get in through it."
         default: kind.rules?.removal(name)
         }
     }
 
     private static func setting(_ key: SettingKey, losing lost: TOMLNode, isWhole: Bool) -> String {
-        if let text = key.definition?.lossText { return text }
+        if let text = key.definition?.rules.lossText { return text.replacing("%", with: list(lost)) }
         return switch key.description {
         case "https.names": "HTTPS for \(list(lost)) loses its certificate, so browsers warn visitors there."
         case "floating.addresses" where lost != .array([]):
@@ -38,9 +37,6 @@ enum LossText {
         case "floating.mdns" where lost != .string("off"): "The cluster no longer answers at \(list(lost)).local."
         case "http.port", "https.port": "Your sites no longer answer at port \(lost.line)."
         case "dashboard.port", "dashboard.https_port": "The dashboard no longer answers at port \(lost.line)."
-        case "dns.provider", "dns.secret", "dns.key_id": "Bramble no longer signs in at your DNS provider."
-        case "dns.names": "DNS for \(list(lost)) no longer follows your home's address."
-        case "internet.forward_ports": "Your router is no longer asked to let in visitors from the Internet."
         case "http.trusted_proxies": "Proxies at \(list(lost)) are no longer trusted."
         case "git.build": "Your site is no longer built after a git push."
         case _ where key.isSecret: "The setting \(key) is removed."

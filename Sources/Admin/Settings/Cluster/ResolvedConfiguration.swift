@@ -83,7 +83,6 @@ extension Configuration {
     fileprivate mutating func orderEntries(like file: Configuration) {
         apps = Self.ordered(apps, like: file.apps) { $0.name }
         services = Self.ordered(services, like: file.services) { $0.port }
-        tunnels = Self.ordered(tunnels, like: file.tunnels) { $0.name }
         for kind in EntryKind.features { kind.rules?.order(&self, file) }
         hosts = Self.ordered(hosts, like: file.hosts) { $0.host }
         protect = Self.ordered(protect, like: file.protect) { $0.path.lowercased() }

@@ -34,12 +34,12 @@ extension SettingKey {
     private func canonical(_ node: TOMLNode, _ definition: SettingDefinition) -> TOMLNode? {
         // A flag has one spelling, and the listing of some depends on other settings.
         if definition.type == .boolean { return node }
-        // The listing has only a placeholder for these secrets.
-        if [.dnsSecret, .heartbeat, .backupSecret].contains(self) { return node }
         // The listing has only a checksum of this secret.
         if self == .eabHMACKey {
             return (try? Configuration.HTTPS.parseHMACKey(node)).map { .string(Configuration.HTTPS.encodeHMACKey($0)) }
         }
+        // The listing has only a placeholder for the others.
+        if definition.isSecret { return node }
         var configuration = Configuration(nodeName: "")
         // This mode accepts every floating address that the other one does, and more.
         configuration.floating.mode = .standard

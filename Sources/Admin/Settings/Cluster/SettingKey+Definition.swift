@@ -27,19 +27,17 @@ extension SettingKey {
     /// `[floating] addresses`
     public static let floatingAddresses = SettingKey(["floating", "addresses"])
     static let own = SettingKey(["node", "own"])
-    static let dnsProvider = SettingKey(["dns", "provider"])
-    static let backupSecret = SettingKey(["backup", "secret"])
-    static let dnsSecret = SettingKey(["dns", "secret"])
-    static let heartbeat = SettingKey(["alerts", "heartbeat"])
     static let eabKeyID = SettingKey(["https", "eab_key_id"])
     static let eabHMACKey = SettingKey(["https", "eab_hmac_key"])
 
-    /// Why only root may change the value, as a sentence; nil if the group `bramble` may. A key without a row of its
-    /// own needs root if its whole section does.
-    public var rootOnlyReason: String? {
-        if let definition { return definition.rootOnlyReason }
-        let reasons = SettingDefinition.all.filter { $0.section == parts.first }.map(\.rootOnlyReason)
-        return reasons.contains(nil) ? nil : reasons.first ?? nil
+    /// Why only root may change the value, as a sentence; nil if the group `bramble` may.
+    public var rootOnlyReason: String? { rule(\.rootOnlyReason) }
+
+    /// Returns a rule of the key's row. A key without a row of its own has the rule if its whole section does.
+    func rule(_ property: (SettingRules) -> String?) -> String? {
+        if let definition { return property(definition.rules) }
+        let values = SettingDefinition.all.filter { $0.section == parts.first }.map { property($0.rules) }
+        return values.contains(nil) ? nil : values.first ?? nil
     }
 
     /// Whether the value is one entry of a repeated section, such as an `[[alert]]`.
@@ -64,7 +62,7 @@ extension SettingKey {
     public var crossing: SettingDefinition.Crossing {
         switch kind {
         case .plain(let definition): definition.crossing
-        case .entry(.tunnel) where parts[1] == Configuration.Tunnel.unsharedName: .never
+        case .entry(let kind) where parts[1] == kind.rules?.unsharedName: .never
         case .entry, .protection: SettingDefinition.all.first { $0.path == parts[0] }?.crossing ?? .never
         case .foreign: isClosedPagesEntry ? .always : isDeployKey || isHostKey ? .credential : .never
         }
@@ -109,6 +107,8 @@ extension SettingKey {
 extension SettingDefinition {
     /// The rows that aren't repeated sections.
     static let plain = all.filter { !$0.key.isEmpty }
+    /// The plain rows whose value is one of the cluster's secrets.
+    static let secrets = plain.filter { $0.isSecret && $0.scope == .cluster }
 
     /// The key of a plain row.
     var settingKey: SettingKey { SettingKey([section, key]) }

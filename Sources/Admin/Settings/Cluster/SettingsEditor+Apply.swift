@@ -150,28 +150,14 @@ extension SettingsEditor {
         restore("users", in: "protect", identifiedBy: "path") { path in
             protectedPaths[path].flatMap { $0.users.isEmpty ? nil : .table($0.users) }
         }
-        if var https = root["https"]?.fields,
-            https["eab_hmac_key"] != nil || https["eab_key_id"]?.text?.isEmpty == false
-        {
-            let current = SettingKey.eabHMACKey.known(values[.eabHMACKey])
-            https["eab_hmac_key"] = SecretMask.restoring(https["eab_hmac_key"], from: current)
-            root["https"] = .table(https)
-        }
-        // The secret of one provider is never sent to another, unless the text has its placeholder.
-        if var dns = root["dns"]?.fields,
-            dns["secret"] != nil || dns["provider"] != nil && dns["provider"]?.line == values[.dnsProvider]
-        {
-            dns["secret"] = SecretMask.restoring(dns["secret"], from: SettingKey.dnsSecret.known(values[.dnsSecret]))
-            root["dns"] = .table(dns)
-        }
-        if var backup = root["backup"]?.fields, backup["secret"] != nil || backup["key_id"]?.text?.isEmpty == false {
-            let current = SettingKey.backupSecret.known(values[.backupSecret])
-            backup["secret"] = SecretMask.restoring(backup["secret"], from: current)
-            root["backup"] = .table(backup)
-        }
-        if var alerts = root["alerts"]?.fields, let url = alerts["heartbeat"] {
-            alerts["heartbeat"] = SecretMask.restoring(url, from: SettingKey.heartbeat.known(values[.heartbeat]))
-            root["alerts"] = .table(alerts)
+        for secret in SettingDefinition.secrets {
+            guard var fields = root[secret.section]?.fields,
+                fields[secret.key] != nil
+                    || secret.rules.isSameAccount(fields, { values[SettingKey([secret.section, $0])] })
+            else { continue }
+            let current = secret.settingKey.known(values[secret.settingKey])
+            fields[secret.key] = SecretMask.restoring(fields[secret.key], from: current)
+            root[secret.section] = .table(fields)
         }
         return root
     }

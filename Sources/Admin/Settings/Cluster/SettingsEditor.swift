@@ -50,11 +50,10 @@ public struct SettingsEditor: Sendable {
             throw .invalid(
                 errors.map(\.problem).reduce(into: []) { if !$0.contains($1) { $0.append($1) } })
         }
-        if edits.contains(where: { $0.key.parts == ["https", "names"] }) {
+        for (path, check) in SettingDefinition.all.compactMap({ $0.rules.editCheck })
+        where edits.contains(where: { $0.key.description == path }) {
             let next = ResolvedConfiguration(file: file, values: values.applying(edits).sortedByKey).configuration
-            if let problem = next.https.wildcardProblem(with: next.dns.provider) {
-                throw .invalid([ConfigurationProblem(problem, at: "https.names")])
-            }
+            if let problem = check(next) { throw .invalid([ConfigurationProblem(problem, at: path)]) }
         }
         return warnings
     }

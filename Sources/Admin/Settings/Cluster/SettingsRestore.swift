@@ -88,13 +88,9 @@ public struct SettingsRestore: Sendable {
         if key.isHomeEntry || key.isReceipt { return "links to other homes" }
         switch (key.parts.first, key.parts.last) {
         case ("floating", _): return key.canLockOut ? "the floating address" : nil
-        case ("dns", _): return "DNS"
-        case ("tunnel", _): return "tunnels"
-        case ("internet", "forward_ports"): return "port forwarding"
         case ("https", "names"): return "orders of certificates"
         default:
-            let firstOfSection = SettingDefinition.all.first { $0.section == key.parts.first }
-            if let name = key.definition?.heldName ?? firstOfSection?.heldName { return name }
+            if let name = key.rule({ $0.heldName }) { return name }
             guard case .foreign = key.kind, !key.isFile else { return nil }
             return "settings of a newer version"
         }
@@ -123,9 +119,10 @@ public struct SettingsRestore: Sendable {
             notes.append("The credentials in \(names) have changed since the backup, and stay as they are.")
         }
         var kept = Set(rotated.flatMap(Self.dependents))
-        if Self.hasNightlyBackups(current), !Self.hasNightlyBackups(saved) {
-            kept.formUnion(changed.filter { $0.parts.first == "backup" })
-            notes.append("Nightly backups are off in the backup, but stay on.")
+        for row in SettingDefinition.plain where Self.isOn(row, in: current) && !Self.isOn(row, in: saved) {
+            guard let note = row.rules.keptOnNote else { continue }
+            kept.formUnion(changed.filter { $0.parts.first == row.section })
+            notes.append(note)
         }
         return changed.filter { key in
             guard !key.isProtection, !key.isClosedPagesEntry, !kept.contains(key) else { return false }
@@ -138,9 +135,8 @@ public struct SettingsRestore: Sendable {
         }.map { SettingEdit($0, to: saved[$0]) }
     }
 
-    private static func hasNightlyBackups(_ values: SettingValues) -> Bool {
-        let key = SettingKey(["backup", "to"])
-        return key.known(values[key]).map { $0 != .string("off") } == true
+    private static func isOn(_ row: SettingDefinition, in values: SettingValues) -> Bool {
+        row.settingKey.known(values[row.settingKey]).map { $0 != row.defaultNode } == true
     }
 
     /// Whether both sides have a secret for another service there, and they differ. An app's `env` isn't one.
@@ -156,12 +152,7 @@ public struct SettingsRestore: Sendable {
 
     /// Returns a secret's key with those that say whose it is, so that it never goes to another server.
     static func dependents(of key: SettingKey) -> [SettingKey] {
-        switch key {
-        case .dnsSecret: ["provider", "key_id", "secret", "key_algorithm", "server"].map { SettingKey(["dns", $0]) }
-        case .eabHMACKey: [key, .eabKeyID, SettingKey(["https", "issuer"])]
-        case .heartbeat: [key]
-        default: [key] + SettingDefinition.plain.filter { $0.section == key.parts.first }.map(\.settingKey)
-        }
+        [key] + (key.definition?.rules.accountKeys ?? []).map { SettingKey([key.parts[0], $0]) }
     }
 
     /// The users of a path that is private now are credentials.
@@ -208,5 +199,5 @@ public struct SettingsRestore: Sendable {
 
 extension SettingKey {
     /// What the key's section is called if it publishes sites by itself; nil if it doesn't.
-    public var publisherName: String? { SettingDefinition.all.first { $0.section == parts.first }?.publisherName }
+    public var publisherName: String? { SettingDefinition.all.first { $0.section == parts.first }?.rules.publisherName }
 }

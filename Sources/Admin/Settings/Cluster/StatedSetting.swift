@@ -29,7 +29,6 @@ struct StatedSetting {
             node.text.map { SettingKey(["protect", ProtectedPaths.normalized($0)]) }
         }
         settings += sections("app", in: root, identifiedBy: "name") { $0.text.flatMap(EntryKind.app.key) }
-        settings += sections("tunnel", in: root, identifiedBy: "name") { $0.text.flatMap(EntryKind.tunnel.key) }
         let completed = EntryKind.completing(root)
         for kind in EntryKind.features {
             settings += sections(kind.rawValue, in: completed, identifiedBy: "name") { $0.text.flatMap(kind.key) }

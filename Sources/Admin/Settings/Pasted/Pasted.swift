@@ -42,7 +42,7 @@ public enum Pasted {
     }
 
     /// Returns the host of any URL.
-    static func domain(_ text: String) -> String {
+    package static func domain(_ text: String) -> String {
         guard text.contains("/") else { return Punycode.host(text) }
         guard let url = PastedURL(text), url.userInfo == nil else { return text }
         return url.origin.host

@@ -21,31 +21,23 @@ package enum PastedSettings {
     static func converting(_ fields: Table, in section: String) -> Table {
         var table = fields
         for (key, node) in fields {
-            if let convert = conversion(of: "\(section).\(key)", among: fields) { table[key] = map(node, convert) }
+            if let convert = conversion(of: "\(section).\(key)") { table[key] = map(node, convert) }
         }
-        if section == "dns", let names = table["home_names"]?.fields {
-            table["home_names"] = .table(renaming(names, home).mapValues { map($0, Pasted.domain) })
-        }
-        for setting in SettingDefinition.all where setting.section == section { setting.convertPasted?(&table) }
+        for setting in SettingDefinition.all where setting.section == section { setting.rules.convertPasted?(&table) }
         return table
     }
 
-    private static func conversion(of path: String, among fields: Table) -> ((String) -> String)? {
+    private static func conversion(of path: String) -> ((String) -> String)? {
         switch path {
-        case "app.name", "tunnel.name": return Pasted.name
+        case "app.name": return Pasted.name
         case "sites.names", "app.names", "app.check_host", "http.status_names":
             return Pasted.host
-        case "dns.names", "https.names": return Pasted.domain
+        case "https.names": return Pasted.domain
         case "app.routes": return Pasted.route
-        case "https.issuer", "internet.echo_servers": return Pasted.url
+        case "https.issuer": return Pasted.url
         case "floating.mdns": return Pasted.mdnsLabel
-        case "dns.homes": return home
         case "app.backup": return { $0.contains(".") || $0.contains(":") ? Pasted.url($0) : Pasted.name($0) }
-        // RFC 2136 takes a bare host.
-        case "dns.server": return { fields["provider"]?.text == "dyndns2" || $0.contains("/") ? updateURL($0) : $0 }
-        case "internet.stun_servers": return { $0.contains(".") ? String($0.trimmingPrefix("stun:")) : $0 }
         case "https.email": return { String($0.trimmingPrefix("mailto:")) }
-        case "tunnel.token" where fields["kind"]?.text == "cloudflare": return { CloudflareToken.find(in: $0) ?? $0 }
         default: return nil
         }
     }
@@ -53,6 +45,14 @@ package enum PastedSettings {
     /// Converts one field, if the table has it.
     package static func convert(_ field: String, in table: inout Table, with conversion: (String) -> String) {
         table[field] = table[field].map { map($0, conversion) }
+    }
+
+    /// Converts the keys and the values of a field that is a table.
+    package static func convert(
+        _ field: String, in table: inout Table, keys: (String) -> String, values: (String) -> String
+    ) {
+        guard let fields = table[field]?.fields else { return }
+        table[field] = .table(renaming(fields, keys).mapValues { map($0, values) })
     }
 
     /// Converts a bucket's URL into the fields that it names.
@@ -80,15 +80,6 @@ package enum PastedSettings {
             if let region = pasted.region { fill("region", region, &table) }
         }
     }
-
-    /// Drops the query of a provider's example if it only has parameters that each update sets.
-    private static func updateURL(_ text: String) -> String {
-        let (base, known) = (text.prefix { $0 != "?" }, ["system=", "hostname=", "myip=", "myipv4=", "myipv6="])
-        let query = text.dropFirst(base.count + 1).split(separator: "&")
-        return Pasted.url(query.allSatisfy { known.contains(where: $0.hasPrefix) } ? String(base) : text)
-    }
-
-    private static func home(_ text: String) -> String { NodeName.isValid(text) ? text : Pasted.name(text) }
 
     /// Whether a field is missing or empty.
     package static func isEmpty(_ node: TOMLNode?) -> Bool { node == nil || node == .string("") }

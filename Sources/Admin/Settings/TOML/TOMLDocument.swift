@@ -11,7 +11,7 @@ public indirect enum TOMLNode: Hashable, Sendable {
     case table([String: TOMLNode])
 
     /// The value's type, as worded in messages.
-    var typeDescription: String {
+    package var typeDescription: String {
         switch self {
         case .string: "text"
         case .integer: "a whole number"

@@ -21,10 +21,10 @@ extension SectionField where Element: BucketSection {
                 "region", \.bucket.region, .string(Bucket.parseRegion), defaultDescription: "what the provider says",
                 help: "the region of the bucket: `\"eu-central-1\"`"),
             Self(
-                "key_id", \.bucket.keyID, .string(Bucket.parseCredential), isRequired: isRequired,
+                "key_id", \.bucket.keyID, .string(SettingParser.credential), isRequired: isRequired,
                 example: isRequired ? "\"your-key-id\"" : nil, help: "the ID of the access key"),
             Self(
-                "secret", \.bucket.secret, .string(Bucket.parseCredential), isSecret: true,
+                "secret", \.bucket.secret, .string(SettingParser.credential), isSecret: true,
                 example: isRequired ? "\"your-secret\"" : nil, help: "the secret of the access key, at most 1 KB"),
             Self(
                 "addressing", \.bucket.addressing, .choice,

@@ -20,6 +20,8 @@ extension SettingDefinition {
         let order: Copy
         /// Says what stops working when the entry with this name is removed.
         let removal: @Sendable (String) -> String
+        /// The name of the entry that linked homes never get.
+        let unsharedName: String?
     }
 
     /// Defines a feature's repeated section, `[[name]]`.
@@ -27,13 +29,14 @@ extension SettingDefinition {
     ///   - read: Reads and validates all entries. The configuration has the settings of all earlier rows.
     ///   - completing: Adds what a section in a document may leave out, such as its name.
     ///   - storing: Rearranges an entry's fields before they get their canonical form.
+    ///   - unsharedName: The name of an entry that linked homes never get.
     ///   - removal: Says in a sentence what stops working when the entry with this name is removed.
     package static func entries<Entry: NamedEntry>(
         _ name: String, _ property: any WritableKeyPath<Configuration, [Entry]> & Sendable,
         fields: [SectionField<Entry>], _ traits: Set<Trait>,
         read: @escaping @Sendable (Configuration, inout SettingReader) -> [Entry],
         completing: @escaping FieldConversion = { $0 }, storing: @escaping FieldConversion = { $0 },
-        removal: @escaping @Sendable (String) -> String, help: String, comment: String
+        unsharedName: String? = nil, removal: @escaping @Sendable (String) -> String, help: String, comment: String
     ) -> Self {
         var setting = Self(
             name, .sections("[[\(name)]]", fields, defaults: Entry()), traits,
@@ -46,7 +49,7 @@ extension SettingDefinition {
                     $0.name
                 }
             },
-            removal: removal)
+            removal: removal, unsharedName: unsharedName)
         return setting
     }
 

@@ -126,7 +126,8 @@ extension SettingDefinition {
             .string(Configuration.HTTPS.parseHMACKey, text: Configuration.HTTPS.checksum),
             [.secret, .reloadable, .credential],
             validate: { $0.https.validateAccountBinding(&$1) },
-            help: "its HMAC key. Set the two together, with `bramble config edit` or `apply`"),
+            help: "its HMAC key. Set the two together, with `bramble config edit` or `apply`"
+        ).ofAccount(["eab_key_id", "issuer"]) { fields, _ in fields["eab_key_id"]?.text?.isEmpty == false },
         Self(
             "https.redirect", \.https.redirectsHTTP, .boolean, [.reloadable, .crosses],
             help: "whether visitors are sent from HTTP to HTTPS",

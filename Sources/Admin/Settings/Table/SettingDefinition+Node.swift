@@ -1,7 +1,7 @@
 internal import ClusterState
 internal import NodeCore
 
-/// The rows of the settings table for one machine: its name, paths, hooks, lights and log.
+/// The rows of the settings table for one machine: its name, paths, lights and log.
 extension SettingDefinition {
     /// `[node]`
     static let node: [Self] = [
@@ -25,26 +25,6 @@ extension SettingDefinition {
                 + "`[\"floating.addresses\"]`, `[\"app.guestbook\"]`. Private pages can't be among them",
             comment: "Settings that this node takes from this file instead of the cluster, such as "
                 + "[\"floating.addresses\"]. For unusual networks."),
-    ]
-
-    /// `[hooks]`
-    static let hooks: [Self] = [
-        Self(
-            "hooks.on_leader", \.hooks.onLeader, .command, [.node, .reloadable],
-            help: "the program to run when this node [becomes leader](#hooks)",
-            comment: "Your own programs with their arguments, such as [\"/usr/local/bin/tell\", \"leader\"]. They run "
-                + "when this node becomes the\nleader, when it waits behind another leader, and when it can't have "
-                + "the address. Each is stopped after the deadline."),
-        Self(
-            "hooks.on_backup", \.hooks.onBackup, .command, [.node, .reloadable],
-            help: "the program to run when it goes on standby"),
-        Self(
-            "hooks.on_fault", \.hooks.onFault, .command, [.node, .reloadable],
-            help: "the program to run when it can't be leader"),
-        Self(
-            "hooks.deadline", \.hooks.timeout, .duration(from: .milliseconds(100), to: .seconds(600)),
-            [.node, .reloadable],
-            help: "how long such a program may take before it's killed"),
     ]
 
     /// `[lights]`

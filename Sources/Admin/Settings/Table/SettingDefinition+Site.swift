@@ -84,11 +84,5 @@ extension SettingDefinition {
             help: "[a database or another TCP service](databases.md) at the floating address",
             comment: "A database, or another TCP service that only some nodes have: the floating address leads to the "
                 + "nodes whose check passes."),
-        Self(
-            "tunnel", .sections("[[tunnel]]", SectionField.tunnel, defaults: Configuration.Tunnel()),
-            [.secret, .reloadable, .credential], read: { $0.readTunnels(&$1) }, format: { TOMLNode.list($0.tunnels) },
-            copy: { $0.tunnels = $1.tunnels }, help: "[a tunnel](tunnels.md) that brings visitors from the Internet",
-            comment: "A tunnel that brings visitors from the Internet. Its connector runs on every node that can "
-                + "serve. Easier than these\nlines: `sudo bramble tunnel add cloudflare`.\n"),
     ]
 }

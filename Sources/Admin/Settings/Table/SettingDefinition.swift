@@ -61,16 +61,8 @@ public struct SettingDefinition: Sendable {
     let format: @Sendable (Configuration) -> String?
     /// Copies the value from the second configuration into the first. Every reloadable setting has this.
     let copy: Copy?
-    /// Why only root may change it, as a sentence; nil if the group `bramble` may.
-    private(set) var rootOnlyReason: String?
-    /// What it is called while it waits for the confirmation after a restore; nil if it needn't wait.
-    private(set) var heldName: String?
-    /// What it is called if it publishes sites by itself; nil if it doesn't.
-    package private(set) var publisherName: String?
-    /// What stops working when it is removed, as a sentence; nil if a general one will do.
-    private(set) var lossText: String?
-    /// Converts the names and addresses that people paste into the fields of its section.
-    private(set) var convertPasted: (@Sendable (inout [String: TOMLNode]) -> Void)?
+    /// What else its owner declares about it.
+    package var rules = SettingRules()
     /// For a feature's repeated section: how its entries are stored and ordered.
     var entries: EntryRules?
 
@@ -87,44 +79,6 @@ public struct SettingDefinition: Sendable {
 
     /// The default in TOML syntax, from the initial value of the property; nil if it is unset or empty.
     public var defaultValue: String? { format(Configuration(nodeName: "")).flatMap(TOMLNode.nonEmpty) }
-
-    /// Returns the setting, which only root may change. `reason` is a sentence that says so, and why.
-    package func onlyForRoot(_ reason: String) -> Self {
-        var setting = self
-        setting.rootOnlyReason = reason
-        return setting
-    }
-
-    /// Returns the setting, whose section waits for a confirmation after a restore, because a second cluster with it
-    /// would disturb the first. On any row but the section's first, only that setting waits. `name` stands for it in a
-    /// list of what waits.
-    package func heldAfterRestore(as name: String) -> Self {
-        var setting = self
-        setting.heldName = name
-        return setting
-    }
-
-    /// Returns the setting, whose section publishes sites by itself. It would publish over restored releases, so a blank
-    /// cluster gets it last, and any other after a confirmation. `name` stands for the section in messages.
-    package func publishingSites(as name: String) -> Self {
-        var setting = self
-        setting.publisherName = name
-        return setting
-    }
-
-    /// Returns the setting, without which something stops working. `text` is a sentence that says what.
-    package func whenRemoved(_ text: String) -> Self {
-        var setting = self
-        setting.lossText = text
-        return setting
-    }
-
-    /// Returns the setting, with a conversion of what people paste into its section. It may get only some fields.
-    package func convertingPasted(_ convert: @escaping @Sendable (inout [String: TOMLNode]) -> Void) -> Self {
-        var setting = self
-        setting.convertPasted = convert
-        return setting
-    }
 
     /// Defines a setting that is stored in one property. `validate` runs directly after it is read.
     package init<Value>(
@@ -169,16 +123,11 @@ extension SettingDefinition {
     package static let features = FeatureRegistry<Self>()
 
     /// The settings table. Settings are read in this order, and messages name them in this order.
-    public static let all: [SettingDefinition] = Array(
-        [
-            cluster, node, floating, hooks, site, git, http, https, dashboard, routing, dns,
-            features.elements,
-            lights,
-            log,
-        ]
-        .joined()
-    )
-    .moving(features.elements.filter { $0.section == "internet" }.map(\.path), before: "protect")
+    public static let all: [SettingDefinition] = features.elements.reduce(
+        Array([cluster, node, floating, site, git, http, https, dashboard, routing, lights, log].joined())
+    ) { table, row in
+        table.flatMap { $0.path == row.rules.successor ? [row, $0] : [$0] }
+    }
 
     /// The table in the order of listings and change reports.
     static let listed = all.moving(["floating.interface"], before: "floating.mode")

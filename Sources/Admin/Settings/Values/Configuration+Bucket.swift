@@ -77,7 +77,7 @@ extension Configuration.Bucket {
     }
 
     package static func parseEndpoint(_ node: TOMLNode) throws(SettingProblem) -> String {
-        guard let url = try? Configuration.DNS.parseServer(node), url.isEmpty || url.contains("://") else {
+        guard let url = try? SettingParser.server(node), url.isEmpty || url.contains("://") else {
             throw SettingProblem("must be the provider's URL for S3, such as \"https://s3.example.org\"")
         }
         return String(url.reversed().drop { $0 == "/" }.reversed())
@@ -89,11 +89,6 @@ extension Configuration.Bucket {
             throw SettingProblem("must be a region, such as \"eu-central-1\": at most 64 letters, digits and hyphens")
         }
         return region
-    }
-
-    /// Parses a key ID or a secret.
-    package static func parseCredential(_ node: TOMLNode) throws(SettingProblem) -> String {
-        try Configuration.DNS.parseCredential(node)
     }
 
     /// The problems with combinations of valid fields, each with its key.

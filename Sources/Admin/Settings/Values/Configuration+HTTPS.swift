@@ -48,19 +48,6 @@ extension Configuration.HTTPS {
         reader.report("https.\(present)", nil, problem)
     }
 
-    /// The problem of a wildcard that `provider` can't validate; nil if there is none.
-    ///
-    /// Commands refuse it. In the settings it is only a warning, because a follow-only home gets the names without the
-    /// provider.
-    func wildcardProblem(with provider: Configuration.DNS.Provider) -> SettingProblem? {
-        guard provider == .off || provider == .dyndns2, let wildcard = names.first(where: { $0.hasPrefix("*.") }) else {
-            return nil
-        }
-        return SettingProblem(
-            "has \(wildcard), and a name with * needs a provider under [dns] that can write TXT records",
-            advice: "Set one first (dyndns2 can't), or list each name, such as \"www.example.org\".")
-    }
-
     /// Parses a public DNS name for which a CA can issue a certificate. It may start with `*.`.
     static func parsePublicName(_ node: TOMLNode) throws(SettingProblem) -> String {
         let text = try SettingParser.string(node).lowercased()

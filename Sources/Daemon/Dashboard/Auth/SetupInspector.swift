@@ -45,7 +45,7 @@ enum SetupInspector {
     private static func isConfigured(_ node: NodeSnapshot, _ configuration: Configuration) -> Bool {
         node.settings.values.keys.contains { !cardSettings.contains($0) }
             || !node.settings.shared.changedKeys.isEmpty || node.hasLostState
-            || !configuration.node.ownSettings.isEmpty || configuration.hooks != Configuration(nodeName: "").hooks
+            || !configuration.node.ownSettings.isEmpty || configuration.hasLocalFeatureSettings
             || !node.records.tokens.isEmpty || DashboardRole.allCases.contains(where: node.records.hasEverHadPassword)
     }
 }

@@ -58,7 +58,7 @@ struct RestoreExecutor {
             if let links = plan.links { try await updateSite { ((), links.storeReceipts(in: &$0, at: $1)) } }
             if plan.isBlank { try await restoreJobStates() }
             try await restoreSettings(
-                publisherEdits, HumanFormat.list(SettingDefinition.all.compactMap(\.publisherName)))
+                publisherEdits, HumanFormat.list(SettingDefinition.all.compactMap(\.rules.publisherName)))
         } catch {
             throw journal.explain(error)
         }

@@ -9,7 +9,7 @@ extension BackupSettings {
             comment: "Where a backup goes every night: \"stick\" (a USB stick in any of the Pis), \"folder\" or "
                 + "\"bucket\". When it starts, and for\nhow many days and weeks one is kept. `bramble backup key` shows "
                 + "the key that opens them."
-        ).whenRemoved("Nightly backups stop."),
+        ).whenRemoved("Nightly backups stop.").keptOnByRestore("Nightly backups are off in the backup, but stay on."),
         SettingDefinition(
             "backup.time", \.backup.minuteOfDay,
             .string(BackupSettings.parseTime) { QuietHoursFormat.formatTime($0) }, [.reloadable],
@@ -37,12 +37,15 @@ extension BackupSettings {
             "backup.region", \.backup.bucket.region, .string(Configuration.Bucket.parseRegion), [.reloadable],
             defaultDescription: "what the provider says", help: "the region of the bucket"),
         SettingDefinition(
-            "backup.key_id", \.backup.bucket.keyID, .string(Configuration.Bucket.parseCredential), [.reloadable],
+            "backup.key_id", \.backup.bucket.keyID, .string(SettingParser.credential), [.reloadable],
             help: "the ID of the access key"),
         SettingDefinition(
             "backup.secret", \.backup.bucket.secret,
-            .string(Configuration.Bucket.parseCredential) { $0.isEmpty ? "" : SecretMask.text },
-            [.secret, .reloadable], help: "the secret of the access key, at most 1 KB"),
+            .string(SettingParser.credential) { $0.isEmpty ? "" : SecretMask.text },
+            [.secret, .reloadable], help: "the secret of the access key, at most 1 KB"
+        ).ofAccount(
+            ["to", "time", "daily", "weekly", "folder", "bucket", "prefix", "endpoint", "region", "key_id", "addressing"]
+        ) { fields, _ in fields["key_id"]?.text?.isEmpty == false },
         SettingDefinition(
             "backup.addressing", \.backup.bucket.addressing, .choice, [.reloadable],
             validate: { $0.backup.validate(&$1) },

@@ -5,6 +5,7 @@ internal import Glibc
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
+internal import Outside
 internal import Settings
 
 /// Obtains and renews the ACME certificate for the public names when `RenewalSchedule` selects this node.
@@ -26,12 +27,12 @@ struct ACMEWorker: Sendable {
     func run(onPoll: () -> Void) async {
         var schedule = RenewalSchedule()
         var preparer = OrderPreparer(context)
-        var dns = context.node.view.configuration.dns
+        var provider = context.node.view.configuration.ingress.dnsProvider
         var delay = Self.pollInterval
         repeat {
             onPoll()
             guard let node = context.node.view.node else { continue }
-            endBackoff(ifChanged: &dns)
+            endBackoff(ifChanged: &provider)
             let (time, issuance) = (Self.unixTime, node.records.issuance)
             if issuance.hasOrphanedParts { context.changes.post { $0.removeOrphanedIssuanceParts() } }
             let secondsLeft = time.map { issuance.nextAttempt(for: desiredCertificate, at: $0) - $0 } ?? 0
@@ -49,10 +50,10 @@ struct ACMEWorker: Sendable {
     static var unixTime: Int64? { WallClock.isSynchronized ? Int64(Glibc.time(nil)) : nil }
 
     /// Tries again at once after a failed validation if there is another provider now, or other credentials.
-    private func endBackoff(ifChanged previous: inout Configuration.DNS) {
-        let dns = context.node.view.configuration.dns
-        defer { previous = dns }
-        guard dns != previous, dns.credentials != previous.credentials, dns.hasProvider,
+    private func endBackoff(ifChanged previous: inout DNSCredentials?) {
+        let provider = context.node.view.configuration.ingress.dnsProvider
+        defer { previous = provider }
+        guard provider != previous, provider != nil,
             let reason = history.failure?.reason, [.validationFailed, .dnsFailed, .homeUnreachable].contains(reason)
         else { return }
         context.changes.post { [desiredCertificate] in

@@ -40,7 +40,7 @@ struct ChallengeRecordCleaner: Job {
         let order = node.records.issuance.order.flatMap { $0.spec == desired ? $0 : nil }
         let unused = node.records[ChallengeRecords.key]?.unused(by: order) ?? []
         guard !unused.isEmpty else { return true }
-        let provider = view.configuration.dns.makeTXTProvider()
+        let provider = view.configuration.ingress.makeTXTProvider()
         var isComplete = true
         for (name, entries) in Dictionary(grouping: unused, by: \.name) {
             do throws(DNSProviderError) {

@@ -98,9 +98,10 @@ struct ProviderChallengeZone: ChallengeZone {
     }
 }
 
-extension Configuration.DNS {
+extension Ingress {
     /// Creates a client for the provider; nil if there is none that can write TXT records.
     func makeTXTProvider() -> (any DNSProvider)? {
-        makeProvider().flatMap { $0.capabilities.txt == .unsupported ? nil : $0 }
+        dnsProvider.map { $0.makeProvider(http: OutsideHTTPClient.forDaemon()) }
+            .flatMap { $0.capabilities.txt == .unsupported ? nil : $0 }
     }
 }

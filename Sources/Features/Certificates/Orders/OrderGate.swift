@@ -46,7 +46,7 @@ struct OrderGate: Sendable {
         let (context, records) = (relay.context, relay.context.node.records)
         guard let homes = context.homes.linked, sharesTXTValue || homes.others.count >= Self.duplicateLimit
         else { return false }
-        let preferred = context.node.view.configuration.dns.homes
+        let preferred = context.node.view.configuration.ingress.preferredHomes
         func rank(_ home: Home) -> (Int, UInt32, HomeID) {
             (preferred.firstIndex(of: home.name) ?? .max, home.position, home.id)
         }

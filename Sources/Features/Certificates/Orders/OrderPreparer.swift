@@ -42,7 +42,7 @@ struct OrderPreparer: Sendable {
     mutating func prepare(_ order: Issuance.Order?, history: IssuanceHistory, at time: Int64) async -> Result {
         if let nextCheck, nextCheck > .now, history.nextOrder == .whenDue { return .wait }
         let isShared = context.homes.linked?.others.isEmpty == false
-        let zone = context.node.view.configuration.dns.makeTXTProvider().map {
+        let zone = context.node.view.configuration.ingress.makeTXTProvider().map {
             ProviderChallengeZone(provider: $0, isShared: isShared)
         }
         if order == nil, gate.isQueued(sharesTXTValue: zone?.hasSingleValue == true) { return .wait }

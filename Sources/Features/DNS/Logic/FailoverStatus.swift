@@ -116,3 +116,10 @@ public struct FailoverStatus: Hashable, Sendable {
         conditions.append(Condition(code, name, message: message))
     }
 }
+
+extension Condition.Code {
+    package static let dnsFailover = Self(
+        "dns_failover", .risk, .outside, "The homes can't replace each other", delay: 4,
+        causes: [.offline, .nodeOffline, .homeGone, .dnsProvider])
+    package static let dnsRecord = Self("dns_record", .advice, .dns, "% also points elsewhere")
+}

@@ -1,9 +1,9 @@
-package import Outside
-package import Settings
+internal import FeatureKit
+internal import Outside
 
-extension Configuration.DNS {
+extension DNSSettings {
     /// The provider with its credentials; nil if there is none, or its settings are incomplete.
-    package var credentials: DNSCredentials? {
+    var credentials: DNSCredentials? {
         guard hasProvider else { return nil }
         let endpoint = server.isEmpty ? nil : server
         return switch provider {
@@ -20,10 +20,22 @@ extension Configuration.DNS {
     }
 
     /// Creates a client for the provider; nil without credentials. Nothing is sent before its first use.
-    package func makeProvider() -> (any DNSProvider)? { credentials?.makeProvider(http: OutsideHTTPClient.forDaemon()) }
+    func makeProvider() -> (any DNSProvider)? { credentials?.makeProvider(http: OutsideHTTPClient.forDaemon()) }
 
     /// Creates a client for Route 53's own failover; nil for any other provider.
-    package func makeRoute53Failover() -> Route53Failover? {
+    func makeRoute53Failover() -> Route53Failover? {
         credentials.flatMap { Route53Failover($0, http: OutsideHTTPClient.forDaemon()) }
+    }
+
+    /// The provider's server as a URL; nil without credentials.
+    var serverURL: String? {
+        guard hasProvider else { return nil }
+        guard server.isEmpty else { return provider == .rfc2136 ? "dns://\(server)" : server }
+        return switch provider {
+        case .cloudflare: "api.cloudflare.com"
+        case .route53: "route53.amazonaws.com"
+        case .duckdns: "www.duckdns.org"
+        case .dyndns2, .rfc2136, .off: nil
+        }
     }
 }

@@ -1,76 +1,83 @@
 internal import FoundationEssentials
+internal import Settings
 internal import Wire
 
-extension Configuration {
-    /// The `[dns]` section: the DNS provider, and the names that point to this home or to a linked one.
-    public struct DNS: Hashable, Sendable {
-        /// A DNS provider, or the protocol that it speaks.
-        public enum Provider: String, CaseIterable, Sendable {
-            case off, cloudflare, route53, rfc2136, duckdns, dyndns2
-        }
+/// The `[dns]` section: the DNS provider, and the names that point to this home or to a linked one.
+struct DNSSettings: Hashable, Sendable {
+    /// A DNS provider, or the protocol that it speaks.
+    enum Provider: String, CaseIterable, Sendable {
+        case off, cloudflare, route53, rfc2136, duckdns, dyndns2
+    }
 
-        /// The hash function of a TSIG key.
-        public enum KeyAlgorithm: String, CaseIterable, Sendable {
-            case sha256 = "hmac-sha256"
-            case sha512 = "hmac-sha512"
-        }
+    /// The hash function of a TSIG key.
+    enum KeyAlgorithm: String, CaseIterable, Sendable {
+        case sha256 = "hmac-sha256"
+        case sha512 = "hmac-sha512"
+    }
 
-        /// The types of address record that are written.
-        public enum Records: String, CaseIterable, Sendable {
-            case both
-            case ipv4 = "A"
-            case ipv6 = "AAAA"
-        }
+    /// The types of address record that are written.
+    enum Records: String, CaseIterable, Sendable {
+        case both
+        case ipv4 = "A"
+        case ipv6 = "AAAA"
+    }
 
-        /// The max number of names, which keeps a failover within the providers' rate limits.
-        public static let maxNames = 16
+    /// The max number of names, which keeps a failover within the providers' rate limits.
+    static let maxNames = 16
 
-        /// The provider.
-        public var provider = Provider.off
-        /// The access key ID, the name of the TSIG key, or the user name; empty for none.
-        public var keyID = ""
-        /// The token, secret access key, TSIG secret or password; empty for none. Secret.
-        public var secret = ""
-        /// The hash function of the TSIG key.
-        public var keyAlgorithm = KeyAlgorithm.sha256
-        /// The name server as `host[:port]` for RFC 2136, and else a URL; empty for the provider's own.
-        public var server = ""
-        /// The lowercased names that point to the first home that works. A name may start with `*.`.
-        public var names: [String] = []
-        /// The types of address record that are written.
-        public var records = Records.both
-        /// The TTL of the records.
-        public var ttl = Duration.seconds(60)
-        /// The names of homes, preferred one first. Other homes come after them.
-        public var homes: [String] = []
-        /// How long a preferred home must work before the names return to it.
-        public var failBackDelay = Duration.seconds(600)
-        /// The DNS name that always points to one home, by the home's name.
-        public var homeNames: [String: String] = [:]
+    /// The provider.
+    var provider = Provider.off
+    /// The access key ID, the name of the TSIG key, or the user name; empty for none.
+    var keyID = ""
+    /// The token, secret access key, TSIG secret or password; empty for none. Secret.
+    var secret = ""
+    /// The hash function of the TSIG key.
+    var keyAlgorithm = KeyAlgorithm.sha256
+    /// The name server as `host[:port]` for RFC 2136, and else a URL; empty for the provider's own.
+    var server = ""
+    /// The lowercased names that point to the first home that works. A name may start with `*.`.
+    var names: [String] = []
+    /// The types of address record that are written.
+    var records = Records.both
+    /// The TTL of the records.
+    var ttl = Duration.seconds(60)
+    /// The names of homes, preferred one first. Other homes come after them.
+    var homes: [String] = []
+    /// How long a preferred home must work before the names return to it.
+    var failBackDelay = Duration.seconds(600)
+    /// The DNS name that always points to one home, by the home's name.
+    var homeNames: [String: String] = [:]
 
-        /// The keys that the provider needs and that aren't set.
-        public var missingKeys: [String] {
-            guard provider != .off else { return [] }
-            let needsKeyID = [.route53, .rfc2136, .dyndns2].contains(provider)
-            return (needsKeyID && keyID.isEmpty ? ["key_id"] : []) + (secret.isEmpty ? ["secret"] : [])
-                + ([.rfc2136, .dyndns2].contains(provider) && server.isEmpty ? ["server"] : [])
-        }
+    /// The keys that the provider needs and that aren't set.
+    var missingKeys: [String] {
+        guard provider != .off else { return [] }
+        let needsKeyID = [.route53, .rfc2136, .dyndns2].contains(provider)
+        return (needsKeyID && keyID.isEmpty ? ["key_id"] : []) + (secret.isEmpty ? ["secret"] : [])
+            + ([.rfc2136, .dyndns2].contains(provider) && server.isEmpty ? ["server"] : [])
+    }
 
-        /// Whether a provider is set with all that it needs.
-        public var hasProvider: Bool { provider != .off && missingKeys.isEmpty && formatProblem == nil }
+    /// Whether a provider is set with all that it needs.
+    var hasProvider: Bool { provider != .off && missingKeys.isEmpty && formatProblem == nil }
 
-        /// The warning for `status` about a section that is begun but can't be used; nil if there is none.
-        public var incompleteWarning: String? {
-            guard !hasProvider, provider != .off || !names.isEmpty || !homeNames.isEmpty else { return nil }
-            let missing = provider == .off ? ["provider"] : missingKeys
-            let cause = missing.isEmpty ? formatProblem.map { "its \($0.key) doesn't suit the provider" } : nil
-            return "[dns] isn't used, because \(cause ?? "it lacks " + missing.joined(separator: " and ")). "
-                + "Correct that with `sudo bramble config edit`."
-        }
+    /// The warning for `status` about a section that is begun but can't be used; nil if there is none.
+    var incompleteWarning: String? {
+        guard !hasProvider, provider != .off || !names.isEmpty || !homeNames.isEmpty else { return nil }
+        let missing = provider == .off ? ["provider"] : missingKeys
+        let cause = missing.isEmpty ? formatProblem.map { "its \($0.key) doesn't suit the provider" } : nil
+        return "[dns] isn't used, because \(cause ?? "it lacks " + missing.joined(separator: " and ")). "
+            + "Correct that with `sudo bramble config edit`."
     }
 }
 
-extension Configuration.DNS {
+extension Configuration {
+    /// `[dns]`
+    var dns: DNSSettings {
+        get { self[feature: "dns", default: DNSSettings()] }
+        set { self[feature: "dns", default: DNSSettings()] = newValue }
+    }
+}
+
+extension DNSSettings {
     /// Warns about an incomplete section. It isn't an error, so that the keys can be set one by one.
     func validate(_ reader: inout SettingReader) {
         guard !reader.hasErrors(in: "dns.") else { return }
@@ -97,6 +104,19 @@ extension Configuration.DNS {
         }
     }
 
+    /// The problem of a certificate's wildcard that the provider can't validate; nil if there is none.
+    ///
+    /// Commands refuse it. In the settings it is only a warning, because a follow-only home gets the names without the
+    /// provider.
+    func wildcardProblem(in names: [String]) -> SettingProblem? {
+        guard provider == .off || provider == .dyndns2, let wildcard = names.first(where: { $0.hasPrefix("*.") }) else {
+            return nil
+        }
+        return SettingProblem(
+            "has \(wildcard), and a name with * needs a provider under [dns] that can write TXT records",
+            advice: "Set one first (dyndns2 can't), or list each name, such as \"www.example.org\".")
+    }
+
     /// A domain at DuckDNS that has the name of a home, and also a shared name or that of another home.
     private var sharedDuckDNSDomain: String? {
         guard provider == .duckdns else { return nil }
@@ -116,34 +136,6 @@ extension Configuration.DNS {
             return ("server", SettingProblem("must be a URL, such as \"https://update.dedyn.io\"", advice: advice))
         }
         return nil
-    }
-
-    /// Parses a key ID or a secret. The problems never include the value.
-    static func parseCredential(_ node: TOMLNode) throws(SettingProblem) -> String {
-        guard let text = node.text else {
-            throw SettingProblem("must be text in quotes; this is \(node.typeDescription)")
-        }
-        guard node != SecretMask.node else { throw SecretMask.problem() }
-        guard text.utf8.count <= 1024, text.utf8.allSatisfy({ (0x20...0x7E).contains($0) }) else {
-            throw SettingProblem("must be at most 1024 ASCII characters on one line")
-        }
-        return text
-    }
-
-    /// Parses `host[:port]`, or an HTTP URL without a user name, a query or a fragment.
-    static func parseServer(_ node: TOMLNode) throws(SettingProblem) -> String {
-        let text = try SettingParser.string(node)
-        guard !text.isEmpty else { return text }
-        let scheme = ["https://", "http://"].first(where: text.hasPrefix)
-        let authority = scheme.map { String(text.dropFirst($0.count).prefix { $0 != "/" }) } ?? text
-        let parts = authority.split(separator: ":", omittingEmptySubsequences: false)
-        let isHost = HostName(parts[0]) != nil && (parts.count == 1 || parts.count == 2 && UInt16(parts[1]) ?? 0 > 0)
-        guard isHost || SocketAddress(authority, defaultPort: 53) != nil, text.utf8.count <= 1024,
-            text.utf8.allSatisfy({ (0x21...0x7E).contains($0) && !"?#".utf8.contains($0) })
-        else {
-            throw SettingProblem("must be a host such as \"ns1.example.org\", or a URL such as \"https://example.org\"")
-        }
-        return text
     }
 
     /// Parses a name with at least two labels, after an optional `*.`.

@@ -49,8 +49,8 @@ struct HomeRequestHandler {
     /// Prefers the connectors to the stored names, which lack a name that the owner has just added.
     private func sharedNames() async -> SharedNames {
         let view = context.view
-        let names = await TunnelNames.fetch(view.configuration)
-        return SharedNames(names ?? view.node?.records.names(for: TunnelNames.stateKey) ?? [])
+        let names = await context.daemon.jobs.first((any ConnectorManager).self)?.fetchHostNames()
+        return SharedNames(names ?? view.node?.records.names(for: VisitorNames.tunneledKey) ?? [])
     }
 
     private func invite(_ request: HomeRequest, addresses: [HomeAddress]) async throws(HomeProblem)
@@ -115,8 +115,8 @@ struct HomeRequestHandler {
     private func rename(_ name: String?, to newName: String) async throws(HomeProblem) -> HomeRequest.Output {
         let oldName = name ?? context.links.linked?.own.name ?? Home.defaultName
         try await context.store.change { try $0.rename(name, to: newName) }
-        let dns = context.view.configuration.dns
-        let isInSettings = oldName != newName && (dns.homes.contains(oldName) || dns.homeNames[oldName] != nil)
+        let ingress = context.view.configuration.ingress
+        let isInSettings = oldName != newName && (ingress.preferredHomes.contains(oldName) || ingress.homeNames[oldName] != nil)
         let advice =
             " [dns] still has the old name, which no longer applies. Change it with `sudo bramble config edit`."
         return .init(message: "\(name ?? "This home") is now called \(newName)." + (isInSettings ? advice : ""))

@@ -100,7 +100,7 @@ final class PeerLink: Sendable {
             let key = linked.identity.linkKey(with: home.publicKey)
         else { return }
         let dialer = LinkDialer(.home(own), key: key) { [peer] in $0 == peer }
-        let dnsName = context.view.configuration.dns.homeNames[home.name].flatMap { HomeAddress($0) }
+        let dnsName = context.view.configuration.ingress.homeNames[home.name].flatMap { HomeAddress($0) }
         let addresses = home.addresses + [dnsName].compactMap { $0 } + reporter.knownAddresses
         let round = DialRound(addresses, round: round, context: context)
         switch await round.run(dialer, while: { state.value.link == nil }) {
@@ -114,7 +114,7 @@ final class PeerLink: Sendable {
 
     /// Dials this home's own address to see what the peer gets. Nil without a tunnel, because few routers hairpin.
     private func inboundProblem(of home: Home, key: [UInt8]) async -> String? {
-        guard !context.view.configuration.tunnels.isEmpty,
+        guard !context.view.configuration.ingress.connectors.isEmpty,
             let address = home.addresses.first(where: { $0.ip == nil }),
             case .failure(let failure) = await DialRound([address], round: 0, context: context)
                 .run(LinkDialer(.home(own), key: key) { _ in false }, while: { state.value.link == nil })

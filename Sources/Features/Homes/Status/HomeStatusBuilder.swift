@@ -67,8 +67,8 @@ struct HomeStatusBuilder {
 
     private func addressProblem(of home: Home) -> String? {
         guard let own = stored.linked?.own, let records = view.node?.records else { return nil }
-        return SharedNames(records.names(for: TunnelNames.stateKey))
-            .problem(between: own, and: home, dnsNames: view.configuration.dns.homeNames)
+        return SharedNames(records.names(for: VisitorNames.tunneledKey))
+            .problem(between: own, and: home, dnsNames: view.configuration.ingress.homeNames)
     }
 
     /// Whether a removed home has joined lately. Without clocks, that is until it has confirmed its removal.

@@ -1,4 +1,5 @@
 internal import ClusterState
+internal import FeatureKit
 internal import HomeRecords
 internal import Settings
 
@@ -16,7 +17,7 @@ struct SharedCredentials {
     let all: [Credential]
     private let own: HomeID
 
-    private static let unsharedTunnel = SettingKey(["tunnel", Configuration.Tunnel.unsharedName])
+    private static let unsharedTunnel = SettingKey(["tunnel", Ingress.Connector.unsharedName])
 
     /// Whether the tunnel that doesn't cross is another home's, from a version in which all tunnels crossed.
     static func hasReceivedUnsharedTunnel(_ store: SettingsStore, own: HomeID) -> Bool {

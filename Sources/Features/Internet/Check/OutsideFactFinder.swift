@@ -21,10 +21,10 @@ struct OutsideFactFinder: Sendable {
         (self.context, view, self.monitor) = (context, context.node.view, monitor)
         let configuration = view.configuration
         let home = context.homes.linked?.own.name ?? Home.defaultName
-        let ownName = configuration.dns.homeNames[home].flatMap { HostName($0) }
+        let ownName = configuration.ingress.homeNames[home].flatMap { HostName($0) }
         // Wildcards aren't host names.
         let names =
-            (configuration.dns.names + configuration.https.names).compactMap { HostName($0) }
+            (configuration.ingress.dnsNames + configuration.https.names).compactMap { HostName($0) }
             + configuration.hosts.map(\.host)
         let publicName = names.first { $0.description.contains(".") && !$0.description.hasSuffix(".local") }
         self.name = name ?? publicName ?? ownName
@@ -86,7 +86,7 @@ struct OutsideFactFinder: Sendable {
             facts.expectsHTTPS =
                 !https.names.isEmpty || context.service.ownCertificates != nil || https.redirectsHTTP || https.usesHSTS
         }
-        facts.hasTunnel = !configuration.tunnels.isEmpty
+        facts.hasTunnel = !configuration.ingress.connectors.isEmpty
         facts.forwardsPorts = configuration.internet.forwardsPorts
         facts.forwardingProblems = monitor.forwarding?.problems ?? []
         facts.isFixed = configuration.internet.fixedAddresses.contains(where: \.isIPv4)

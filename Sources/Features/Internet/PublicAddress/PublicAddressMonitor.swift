@@ -39,8 +39,6 @@ final class PublicAddressMonitor: Job, PublicAddressAccess {
 
     var forwarding: (ports: [UInt16], problems: [String])? { forwarder.status.value.map { ($0.ports, $0.problems) } }
 
-    func forwardsPorts(in configuration: Configuration) -> Bool { configuration.internet.forwardsPorts }
-
     func record(seenAddress: IPAddress?, byHome id: UInt64) { lookup.record(seenAddress: seenAddress, by: id) }
 
     func lookUp() async -> [IPAddress] { await askAllSources().addresses.all }
@@ -75,7 +73,7 @@ final class PublicAddressMonitor: Job, PublicAddressAccess {
 
     private func refresh() async {
         let configuration = node.view.configuration
-        let sources = configuration.dns.records == .ipv6 ? [] : Self.sources(configuration.internet)
+        let sources = configuration.ingress.usesIPv4 ? Self.sources(configuration.internet) : []
         let now = MonotonicClock.now()
         let due = state.withLock { state -> PublicAddressFinder? in
             let delay = configuration.internet.checkInterval * state.finder.intervalsUntilNextCheck

@@ -72,7 +72,7 @@ extension TunnelCommand {
             let entry = try Output.reportingErrors { try makeEntry(status) }
             let isCloudflare = entry.kind == .cloudflare
             let hasProgram = existing?.program != nil && existing?.isCloudflare == isCloudflare
-            var tunnel = Configuration.Tunnel()
+            var tunnel = TunnelSettings()
             (tunnel.kind, tunnel.command) = (entry.kind, entry.command)
             if !isCloudflare, tunnel.needsProgram ? program.files.isEmpty && !hasProgram : !program.files.isEmpty {
                 throw Output.report(

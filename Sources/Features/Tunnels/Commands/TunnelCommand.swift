@@ -25,7 +25,7 @@ struct TunnelCommand: ParsableCommand {
     /// Validates a tunnel's name, and returns the pseudo host of its program. The error omits the name, which may be a
     /// misplaced token.
     static func pseudoHost(for name: String) throws -> HostName {
-        guard Configuration.Tunnel.isValidName(name), let host = AppSite.host(ofTunnel: name) else {
+        guard TunnelSettings.isValidName(name), let host = AppSite.host(ofTunnel: name) else {
             throw ValidationError(
                 "Write the tunnel's name, such as cloudflare: 1 to 24 small letters, digits and hyphens.")
         }

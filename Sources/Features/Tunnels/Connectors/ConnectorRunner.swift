@@ -31,7 +31,7 @@ final class ConnectorRunner {
 
     /// Executes what is due, and returns the connector's state. `tunnel` is nil once it is gone from the settings.
     func advance(
-        _ tunnel: Configuration.Tunnel?, release: ReleaseID?, isListening: Bool,
+        _ tunnel: TunnelSettings?, release: ReleaseID?, isListening: Bool,
         _ nodeInputs: ConnectorLifecycle.Inputs, at now: Instant
     ) -> ConnectorReport {
         if let tunnel {
@@ -68,7 +68,7 @@ final class ConnectorRunner {
     }
 
     /// Why the connector can't be started; nil if it can.
-    private func blocker(of tunnel: Configuration.Tunnel, isListening: Bool) -> ConnectorReport.State? {
+    private func blocker(of tunnel: TunnelSettings, isListening: Bool) -> ConnectorReport.State? {
         if !isListening { return .portInUse }
         if tunnel.needsProgram, installer.release == nil { return .noProgram }
         return supervisor.isConnected ? nil : .noSupervisor
@@ -90,7 +90,7 @@ final class ConnectorRunner {
 
 extension ConnectorLaunch {
     /// Creates the launch of a tunnel's connector. `program` is the path of the distributed program.
-    init(_ tunnel: Configuration.Tunnel, program: String?) {
+    init(_ tunnel: TunnelSettings, program: String?) {
         self.init(command: tunnel.command, port: tunnel.port)
         (token, files, readinessPort, self.program) = (tunnel.token, tunnel.files, tunnel.readinessPort, program)
         guard tunnel.kind == .cloudflare, let readinessPort else { return }

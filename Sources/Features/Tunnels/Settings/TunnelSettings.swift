@@ -1,131 +1,91 @@
 internal import Balancing
+internal import FeatureKit
+internal import HTTPCore
+internal import Settings
 
-extension Configuration {
-    /// A `[[tunnel]]` section: a connector that runs on every node that can serve, and brings visitors from outside.
-    public struct Tunnel: Hashable, Sendable {
-        /// The connector's program.
-        public enum Kind: String, CaseIterable, Sendable {
-            /// Whatever `command` starts.
-            case command
-            /// Cloudflare's `cloudflared`.
-            case cloudflare
-        }
-
-        /// A header that describes the visitor.
-        public enum Header: String, CaseIterable, Sendable, CustomStringConvertible {
-            /// The visitor's address.
-            case cfConnectingIP = "CF-Connecting-IP"
-            /// The visitor's address.
-            case realIP = "X-Real-IP"
-            /// A list whose last entry is the visitor's address.
-            case forwardedFor = "X-Forwarded-For"
-            /// Whether the visitor has used HTTPS.
-            case forwardedProto = "X-Forwarded-Proto"
-
-            /// The header's name.
-            public var description: String { rawValue }
-        }
-
-        /// The name of the tunnel that linked homes don't get, so that its host names always lead to this home.
-        public static let unsharedName = "this-home"
-        /// The port of the first tunnel.
-        public static let defaultPort: UInt16 = 7390
-        /// The maximum size of a token in bytes.
-        public static let maxTokenSize = 2 << 10
-        /// The maximum size of all files together. With the other limits, a launch fits into one line of a `UnixChannel`.
-        public static let maxFilesSize = 10 << 10
-        private static let maxCommandSize = 1 << 10
-        private static let maxFiles = 8
-
-        /// The tunnel's name.
-        public var name = ""
-        /// The connector's program.
-        public var kind = Kind.command
-        /// The secret with which the connector signs in; empty if it needs none.
-        public var token = ""
-        /// The shell command that starts the connector; empty for a built-in kind.
-        public var command = ""
-        /// The text of each file in the connector's working directory. It is secret.
-        public var files: [String: String] = [:]
-        /// The loopback port at which the node accepts the connector's requests.
-        public var port = Self.defaultPort
-        /// The `trusted_headers` of the kind `command`.
-        var configuredHeaders: [Header] = []
-
-        /// Creates a tunnel with default settings.
-        public init() {}
-
-        /// Whether linked homes run it too.
-        public var isShared: Bool { name != Self.unsharedName }
-
-        /// The headers that the far end always overwrites, so that no visitor can forge them.
-        public var trustedHeaders: [Header] {
-            kind == .cloudflare ? [.cfConnectingIP, .forwardedProto] : configuredHeaders
-        }
-
-        /// The loopback port at which the connector answers `/ready`; nil if its kind doesn't.
-        public var readinessPort: UInt16? { kind == .cloudflare ? port &+ 1 : nil }
-
-        /// Whether the connector is a program that the cluster distributes.
-        public var needsProgram: Bool {
-            kind == .cloudflare || command.contains("$PROGRAM") || command.contains("${PROGRAM}")
-        }
-
-        fileprivate var ports: [UInt16] { [port] + (readinessPort.map { [$0] } ?? []) }
+/// A `[[tunnel]]` section: a connector that runs on every node that can serve, and brings visitors from outside.
+struct TunnelSettings: NamedEntry {
+    /// The connector's program.
+    enum Kind: String, CaseIterable, Sendable {
+        /// Whatever `command` starts.
+        case command
+        /// Cloudflare's `cloudflared`.
+        case cloudflare
     }
 
-    /// Reads each `[[tunnel]]`.
-    mutating func readTunnels(_ reader: inout SettingReader) {
-        var tunnels: [Tunnel] = []
-        reader.forEachArrayTable("tunnel", keys: SectionField.tunnel.map(\.field.key)) { reader, section in
-            let tunnel = reader.read(SectionField.tunnel, in: section, defaults: Tunnel())
-            if !reader.hasErrors(in: section + ".") {
-                for (key, problem) in tunnel.problems + conflicts(of: tunnel, among: tunnels) {
-                    reader.report("\(section).\(key)", nil, problem)
-                }
+    /// A header that describes the visitor.
+    enum Header: String, CaseIterable, Sendable, CustomStringConvertible {
+        /// The visitor's address.
+        case cfConnectingIP = "CF-Connecting-IP"
+        /// The visitor's address.
+        case realIP = "X-Real-IP"
+        /// A list whose last entry is the visitor's address.
+        case forwardedFor = "X-Forwarded-For"
+        /// Whether the visitor has used HTTPS.
+        case forwardedProto = "X-Forwarded-Proto"
+
+        /// The header's name.
+        var description: String { rawValue }
+    }
+
+    static let unsharedName = Ingress.Connector.unsharedName
+    /// The port of the first tunnel.
+    static let defaultPort: UInt16 = 7390
+    /// The maximum size of a token in bytes.
+    static let maxTokenSize = 2 << 10
+    /// The maximum size of all files together. With the other limits, a launch fits into one line of a `UnixChannel`.
+    static let maxFilesSize = 10 << 10
+    private static let maxCommandSize = 1 << 10
+    private static let maxFiles = 8
+
+    /// The tunnel's name.
+    var name = ""
+    /// The connector's program.
+    var kind = Kind.command
+    /// The secret with which the connector signs in; empty if it needs none.
+    var token = ""
+    /// The shell command that starts the connector; empty for a built-in kind.
+    var command = ""
+    /// The text of each file in the connector's working directory. It is secret.
+    var files: [String: String] = [:]
+    /// The loopback port at which the node accepts the connector's requests.
+    var port = Self.defaultPort
+    /// The `trusted_headers` of the kind `command`.
+    var configuredHeaders: [Header] = []
+
+    /// Whether linked homes run it too.
+    var isShared: Bool { name != Self.unsharedName }
+
+    /// The headers that the far end always overwrites, so that no visitor can forge them.
+    var trust: ConnectorTrust {
+        (kind == .cloudflare ? [.cfConnectingIP, .forwardedProto] : configuredHeaders).reduce(into: ConnectorTrust()) {
+            switch $1 {
+            case .cfConnectingIP: $0.addressHeader = .cfConnectingIP
+            case .realIP: $0.addressHeader = .realIP
+            case .forwardedFor: $0.addressHeader = .forwardedFor
+            case .forwardedProto: $0.includesScheme = true
             }
-            tunnels.append(tunnel)
         }
-        if tunnels.count > ConnectorReport.maxPerMessage {
-            let problem = SettingProblem(
-                "there are \(tunnels.count) tunnels, but the limit is \(ConnectorReport.maxPerMessage)")
-            reader.report("tunnel[\(ConnectorReport.maxPerMessage)]", nil, problem)
-        }
-        self.tunnels = tunnels
     }
 
-    /// The problems with a name or a port that something else has, each with its key.
-    private func conflicts(of tunnel: Tunnel, among others: [Tunnel]) -> [(String, SettingProblem)] {
-        if others.contains(where: { $0.name == tunnel.name }) {
-            return [("name", SettingProblem("is the name of another tunnel, too", advice: "Give each its own name."))]
-        }
-        if tunnel.kind == .cloudflare,
-            others.contains(where: { $0.token == tunnel.token && $0.isShared != tunnel.isShared })
-        {
-            let advice =
-                "Create another tunnel at Cloudflare: \(Tunnel.unsharedName) needs one that no other home runs."
-            return [("token", SettingProblem("is the token of another tunnel, too", advice: advice))]
-        }
-        var owners = [http.port, https.port, cluster.port, cluster.port &+ 1].map { ($0, "Bramble") }
-        owners += apps.map { ($0.port, "the app \($0.name)") }
-        owners += services.flatMap { [($0.port, "a service"), ($0.targetPort, "a service")] }
-        owners += others.flatMap { other in other.ports.map { ($0, "the tunnel \(other.name)") } }
-        guard let (port, owner) = owners.first(where: { tunnel.ports.contains($0.0) }) else { return [] }
-        let advice =
-            "Give the tunnel another port." + (tunnel.ports.count > 1 ? " cloudflared needs the next one, too." : "")
-        return [("port", SettingProblem("needs port \(port), which belongs to \(owner)", advice: advice))]
-    }
-}
-
-extension Configuration.Tunnel: CustomStringConvertible {
     /// A one-line summary, without the secrets and the command.
-    public var description: String { "\(name): \(kind.rawValue) at port \(port)" }
+    var description: String { "\(name): \(kind.rawValue) at port \(port)" }
+
+    /// The loopback port at which the connector answers `/ready`; nil if its kind doesn't.
+    var readinessPort: UInt16? { kind == .cloudflare ? port &+ 1 : nil }
+
+    /// Whether the connector is a program that the cluster distributes.
+    var needsProgram: Bool {
+        kind == .cloudflare || command.contains("$PROGRAM") || command.contains("${PROGRAM}")
+    }
+
+    var ports: [UInt16] { [port] + (readinessPort.map { [$0] } ?? []) }
 }
 
 /// Parsing and validation. No message includes a token, or the name or text of a file.
-extension Configuration.Tunnel {
+extension TunnelSettings {
     /// Whether `name` can be a tunnel's name.
-    public static func isValidName(_ name: String) -> Bool {
+    static func isValidName(_ name: String) -> Bool {
         name.utf8.count <= ConnectorReport.maxNameLength && !name.hasSuffix("-")
             && (try? Configuration.App.parseName(.string(name))) != nil
     }
@@ -192,7 +152,7 @@ extension Configuration.Tunnel {
     }
 
     /// The problems with combinations of valid fields, each with its key.
-    fileprivate var problems: [(String, SettingProblem)] {
+    var problems: [(String, SettingProblem)] {
         guard kind == .command else {
             let unused = [("command", command.isEmpty), ("files", files.isEmpty)]
             var problems = (unused + [("trusted_headers", configuredHeaders.isEmpty)]).filter { !$0.1 }.map {
@@ -226,33 +186,4 @@ extension Configuration.Tunnel {
         return token.utf8.count >= 8 && command.contains(token)
             || arguments.contains { $0.contains("$TUNNEL_TOKEN") || $0.contains("${TUNNEL_TOKEN") }
     }
-}
-
-extension SectionField<Configuration.Tunnel> {
-    /// `[[tunnel]]`
-    static let tunnel: [Self] = [
-        Self(
-            "name", \.name, .string(Element.parseName), isRequired: true, example: "\"vps\"",
-            help: "what you call the tunnel: at most 24 lowercase letters, digits and hyphens"),
-        Self("kind", \.kind, .choice, help: "`\"cloudflare\"` for cloudflared, or `\"command\"` for any other program"),
-        Self(
-            "token", \.token, .string(Element.parseToken), isSecret: true,
-            help: "the connector's secret, at most 2 KB. It gets it in `TUNNEL_TOKEN`, and in the file `token`"),
-        Self(
-            "command", \.command, .string(Element.parseCommand),
-            example: "\"ssh -N -R 8080:localhost:$PORT tunnel@vps.example.org\"",
-            help: "the shell command that starts the connector, at most 1 KB. It must stay in the foreground"),
-        Self(
-            "files", \.files,
-            .value(.table, Element.parseFiles) { TOMLNode.table($0.mapValues(TOMLNode.string)).line }, isSecret: true,
-            help: "text files in the connector's folder, such as an SSH key: `{ key = \"…\" }`. They are secret. At "
-                + "most 8 files and 10 KB"),
-        Self(
-            "port", \.port, .integer(1024...65534),
-            help: "the port on `localhost` to which the connector sends visitors. cloudflared also uses the next one"),
-        Self(
-            "trusted_headers", \.configuredHeaders, .list(Element.parseHeader),
-            help: "the headers that the far end of a `command` always overwrites: `X-Forwarded-Proto`, and one of "
-                + "`X-Forwarded-For`, `X-Real-IP` and `CF-Connecting-IP`"),
-    ]
 }

@@ -39,7 +39,7 @@ final class OfflineJob: Job {
     }
 
     private static func hasServers(_ configuration: Configuration) -> Bool {
-        !OutsideServer.all(configuration, homes: []).isEmpty || !configuration.tunnels.isEmpty
+        !OutsideServer.all(configuration, homes: []).isEmpty || !configuration.ingress.connectors.isEmpty
     }
 
     var subscriptions: [SettingsSubscription] {
@@ -61,7 +61,7 @@ final class OfflineJob: Job {
         let message =
             "Nothing on the Internet answers. Your own network still gets the site. Check your router and its line."
         let names = context.sites.visitorNames(on: node)
-        let isPublic = names.publicNames.contains(where: names.mustBePublic) || !view.configuration.tunnels.isEmpty
+        let isPublic = names.publicNames.contains(where: names.mustBePublic) || !names.ingress.connectors.isEmpty
         return [Condition(.offline, message: message).with(\.severity, isPublic ? .outage : .risk)]
     }
 

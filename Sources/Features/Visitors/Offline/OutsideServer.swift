@@ -22,26 +22,11 @@ struct OutsideServer: Hashable, Sendable {
 
     /// Returns the servers in the settings, each host once.
     static func all(_ configuration: Configuration, homes: [Home]) -> [Self] {
-        let dns = configuration.dns
         var urls = homes.flatMap(\.addresses).map(\.description)
         if !configuration.https.names.isEmpty { urls.append(configuration.https.acmeDirectoryURL) }
         urls += Features.all.flatMap { $0.outsideServers(in: configuration) }
-        var servers = urls.map { Self($0, defaultPort: $0.hasPrefix("ssh://") ? 22 : nil) }
-        if dns.hasProvider {
-            let server = dns.server.isEmpty ? defaultServer(of: dns.provider) : dns.server
-            servers.append(Self(server, defaultPort: dns.provider == .rfc2136 ? 53 : nil))
-        }
+        let servers = urls.map { Self($0, defaultPort: $0.hasPrefix("ssh://") ? 22 : $0.hasPrefix("dns://") ? 53 : nil) }
         var seen = Set<String>()
         return servers.compactMap { $0 }.filter { seen.insert($0.host).inserted }
-    }
-
-    private static func defaultServer(of provider: Configuration.DNS.Provider) -> String {
-        switch provider {
-        case .cloudflare: "api.cloudflare.com"
-        case .route53: "route53.amazonaws.com"
-        case .duckdns: "www.duckdns.org"
-        case .dyndns2: "members.dyndns.org"
-        case .rfc2136, .off: ""
-        }
     }
 }

@@ -115,8 +115,10 @@ package actor PublicChecker {
             found.isExpected || hasWorked || names.mustBePublic(host) && ports.allSatisfy(ProbeRequest.ports.contains)
         evidence.hasProxy = names.hasProxy
         // Cloudflare can put its proxy in front of any record.
-        let dns = names.configuration.dns
-        evidence.mustPointHome = dns.hasProvider && dns.provider != .cloudflare && names.mustBePublic(host)
+        switch names.ingress.dnsProvider {
+        case nil, .cloudflare?: evidence.mustPointHome = false
+        default: evidence.mustPointHome = names.mustBePublic(host)
+        }
         let verdict = evidence.verdict
         // A tunnel says nothing about the router.
         if verdict == .works, !names.tunneled.contains(host) {
@@ -131,7 +133,7 @@ package actor PublicChecker {
         let isPropagating =
             !isProviderFailing
             && !written.contains { $0 == target?.ip.description }
-            && history.written.since.duration(to: now) < names.configuration.dns.ttl + .seconds(15)
+            && history.written.since.duration(to: now) < names.ingress.dnsTTL + .seconds(15)
         return verdict.problem != nil && isPropagating ? .unknown : verdict
     }
 

@@ -62,8 +62,7 @@ struct CanonicalValueTests {
             #expect(try after.set(path, to: after.get(path)) == [], "\(path)")
             let shown = after.render(includingDefaults: true, includingNodeSettings: true) { _ in nil }
             #expect(try after.apply(shown, name: "f").edits == [], "\(path)")
-            guard !edits.contains(where: { [.eabHMACKey, .dnsSecret, .heartbeat].contains($0.key) }),
-                path != "backup.secret",
+            guard !edits.contains(where: { $0.key.definition?.isSecret == true }),
                 !path.hasSuffix(".env")
             else {
                 continue

@@ -1,4 +1,5 @@
 import ClusterState
+@testable import DNS
 import Testing
 
 @testable import Settings
@@ -66,6 +67,6 @@ struct DNSSettingsTests {
         let editor = try Sample.editor(Self.cloudflare)
         #expect(try editor.apply("dns.provider = 'cloudflare'", name: "f").edits == [])
         let edits = try editor.apply("dns.provider = 'duckdns'", name: "f").edits
-        #expect(edits.contains(SettingEdit(.dnsSecret, to: nil)))
+        #expect(edits.contains(SettingEdit(SettingKey(["dns", "secret"]), to: nil)))
     }
 }

@@ -1,5 +1,6 @@
 import ClusterState
 import Testing
+@testable import Tunnels
 
 @testable import Settings
 
