@@ -57,7 +57,7 @@ let features: [Target] = [
     feature("MDNS"),
     feature(
         "Telemetry", dependencies: ["Balancing", "VRRP"],
-        pages: ["index.js", "chart.js", "list.js", "page.js", "traffic.js"]),
+        pages: ["index.js", "chart.js", "list.js", "page.js", "traffic.js", "style.css"]),
     feature(
         "Apps", dependencies: ["Backups", "ReverseProxy", "Balancing"],
         pages: ["index.js", "advice-rules.js", "app.js", "page.js", "statistics.js"]),
@@ -97,7 +97,7 @@ let features: [Target] = [
         "Mirrors", dependencies: ["DeploySources", "BackupRestore"],
         pages: ["index.js", "advice-rules.js", "cards.js", "settings.js", "style.css"]),
     feature("Cards", dependencies: ["CYAML", system, subprocess]),
-    feature("Maintenance", dependencies: ["Archives", "Registry", system], pages: ["index.js", "viewer.js"]),
+    feature("Maintenance", dependencies: ["Archives", "Registry", system], pages: ["index.js", "viewer.js", "style.css"]),
 ]
 
 /// A target imports only what stands below it here: arrows point down.

@@ -10,7 +10,8 @@ package enum MaintenanceFeature: Feature {
 
     package static var pages: [String: [UInt8]] {
         [
-            "viewer.js": PackageResources.viewer_js
+            "index.js": PackageResources.index_js, "viewer.js": PackageResources.viewer_js,
+            "style.css": PackageResources.style_css,
         ]
     }
 

@@ -17,6 +17,7 @@ package enum TelemetryFeature: Feature {
     package static var pages: [String: [UInt8]] {
         [
             "index.js": PackageResources.index_js, "chart.js": PackageResources.chart_js,
+            "style.css": PackageResources.style_css,
             "list.js": PackageResources.list_js, "page.js": PackageResources.page_js,
             "traffic.js": PackageResources.traffic_js,
         ]

@@ -121,8 +121,6 @@ struct ScriptModule {
         for segment in specifier.split(separator: "/") where segment != "." {
             if segment != ".." { segments.append(segment) } else if segments.popLast() == nil { return nil }
         }
-        // One feature imports from another by the path on disk, such as `../../Homes/web/settings.js`.
-        if segments.count == 3, segments[1] == "web" { return "features/\(segments[0].lowercased())/\(segments[2])" }
         return segments.joined(separator: "/")
     }
 
