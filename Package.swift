@@ -97,7 +97,8 @@ let features: [Target] = [
         "Mirrors", dependencies: ["DeploySources", "BackupRestore"],
         pages: ["index.js", "advice-rules.js", "cards.js", "settings.js", "style.css"]),
     feature("Cards", dependencies: ["CYAML", system, subprocess]),
-    feature("Maintenance", dependencies: ["Archives", "Registry", system], pages: ["index.js", "viewer.js", "style.css"]),
+    feature(
+        "Maintenance", dependencies: ["Archives", "Registry", system], pages: ["index.js", "viewer.js", "style.css"]),
 ]
 
 /// A target imports only what stands below it here: arrows point down.
@@ -471,7 +472,8 @@ let tests: [Target] = [
     .testTarget(
         name: "SettingsTests",
         dependencies: [
-            "CTestStartup", "BackupRestore", "DNS", "Tunnels", "TestSupport", "Settings", "LinuxPlatform", "NodeCore", "Membership",
+            "CTestStartup", "BackupRestore", "DNS", "Tunnels", "TestSupport", "Settings", "LinuxPlatform", "NodeCore",
+            "Membership",
             "DHCP",
             "ClusterState", "Alerting",
             "Wire",

@@ -14,11 +14,14 @@ package struct Ingress: Sendable {
         package let name: String
         package let port: UInt16
         package let trust: ConnectorTrust
+        /// The loopback port at which the connector itself listens; nil for none.
+        package let readinessPort: UInt16?
         /// Whether the owner sets its host names in Cloudflare's dashboard.
         package let isCloudflare: Bool
 
-        package init(name: String, port: UInt16, trust: ConnectorTrust, isCloudflare: Bool) {
-            (self.name, self.port, self.trust, self.isCloudflare) = (name, port, trust, isCloudflare)
+        package init(name: String, port: UInt16, trust: ConnectorTrust, readinessPort: UInt16?, isCloudflare: Bool) {
+            (self.name, self.port, self.trust) = (name, port, trust)
+            (self.readinessPort, self.isCloudflare) = (readinessPort, isCloudflare)
         }
     }
 

@@ -1,3 +1,5 @@
+internal import Registry
+
 /// One setting and its value, formatted as in the file.
 public struct ConfigurationSetting: Hashable, Sendable {
     /// The key, such as `floating.interval`.

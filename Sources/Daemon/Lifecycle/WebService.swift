@@ -31,7 +31,9 @@ final class WebService: Service {
 
         init(_ configuration: Configuration) {
             (http, https) = (configuration.http, configuration.https)
-            connectorPorts = Dictionary(configuration.ingress.connectors.map { ($0.port, $0.trust) }) { first, _ in first }
+            connectorPorts = Dictionary(configuration.ingress.connectors.map { ($0.port, $0.trust) }) { first, _ in
+                first
+            }
         }
 
         func serverConfiguration(from base: HTTPServer.Configuration, _ log: AccessLog?) -> HTTPServer.Configuration {

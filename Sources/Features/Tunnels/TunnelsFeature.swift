@@ -33,7 +33,9 @@ package enum TunnelsFeature: Feature {
 
     package static func describe(_ configuration: Configuration, in ingress: inout Ingress) {
         ingress.connectors = configuration.tunnels.map {
-            Ingress.Connector(name: $0.name, port: $0.port, trust: $0.trust, isCloudflare: $0.kind == .cloudflare)
+            Ingress.Connector(
+                name: $0.name, port: $0.port, trust: $0.trust, readinessPort: $0.readinessPort,
+                isCloudflare: $0.kind == .cloudflare)
         }
     }
 }

@@ -44,6 +44,8 @@ struct AlertSettingsTests {
 
     @Test("homes share the targets as credentials, and each has its own heartbeat")
     func crossing() {
-        #expect(SettingKey(["alert", "phone"]).crossing == .credential && SettingKey(["alerts", "heartbeat"]).crossing == .never)
+        #expect(
+            SettingKey(["alert", "phone"]).crossing == .credential
+                && SettingKey(["alerts", "heartbeat"]).crossing == .never)
     }
 }

@@ -26,7 +26,9 @@ package struct VisitorNames: Sendable {
         configuration: Configuration, sites: [HostName], certified: [String] = [], hasOwnCertificate: Bool = false,
         tunneled: [HostName] = []
     ) {
-        (self.configuration, ingress, self.sites, self.tunneled) = (configuration, configuration.ingress, sites, tunneled)
+        (self.configuration, ingress, self.sites, self.tunneled) = (
+            configuration, configuration.ingress, sites, tunneled
+        )
         (self.certified, self.hasOwnCertificate) = (certified, hasOwnCertificate)
     }
 

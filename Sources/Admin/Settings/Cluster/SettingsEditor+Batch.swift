@@ -24,12 +24,13 @@ extension SettingsEditor {
         }
         let edits = Set(values.keys).union(next.keys).sorted().filter { values[$0] != next[$0] }
             .map { SettingEdit($0, to: next[$0]) }
-        let namesSecret = assignments.contains { !Self.keys([.dnsSecret], at: $0.path).isEmpty }
-        if let old = values[.dnsProvider], let new = next[.dnsProvider], old != new, next[.dnsSecret] != nil,
-            !namesSecret
-        {
+        for secret in SettingDefinition.secrets where next[secret.settingKey] != nil {
+            guard let provider = secret.rules.providerKey.map({ SettingKey([secret.section, $0]) }),
+                let old = values[provider], let new = next[provider], old != new,
+                assignments.allSatisfy({ Self.keys([secret.settingKey], at: $0.path).isEmpty })
+            else { continue }
             let problem = SettingProblem("belongs to the previous provider", advice: "Set the new one's secret, too.")
-            problems.append(ConfigurationProblem(problem, at: SettingKey.dnsSecret.description))
+            problems.append(ConfigurationProblem(problem, at: secret.path))
         }
         guard problems.isEmpty else { throw .invalid(problems + check(edits).errors.map(\.problem)) }
         try validate(edits)

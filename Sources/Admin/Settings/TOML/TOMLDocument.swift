@@ -24,7 +24,7 @@ public indirect enum TOMLNode: Hashable, Sendable {
     }
 
     /// The keys and values of a table; nil for any other type.
-    var fields: [String: TOMLNode]? { if case .table(let fields) = self { fields } else { nil } }
+    package var fields: [String: TOMLNode]? { if case .table(let fields) = self { fields } else { nil } }
 
     /// The elements of a list; nil for any other type.
     var elements: [TOMLNode]? { if case .array(let elements) = self { elements } else { nil } }

@@ -14,6 +14,7 @@ package struct SettingRules: Sendable {
     var keptOnNote: String?
     var convertPasted: (@Sendable (inout Fields) -> Void)?
     var accountKeys: [String] = []
+    var providerKey: String?
     var isSameAccount: AccountTest = { _, _ in false }
     var editCheck: (path: String, problem: @Sendable (Configuration) -> SettingProblem?)?
 }
@@ -49,9 +50,12 @@ extension SettingDefinition {
     /// Returns the secret setting of an account at another service. It must never go to another server.
     /// - Parameters:
     ///   - keys: The other keys of its section that identify the account. A restore changes them only with the secret.
+    ///   - provider: The key that names the provider. A change of several settings must give the secret with a new one.
     ///   - isSame: Whether a document that leaves the secret out still means the stored account, and so keeps it.
-    package func ofAccount(_ keys: [String], isSame: @escaping SettingRules.AccountTest) -> Self {
-        with { ($0.accountKeys, $0.isSameAccount) = (keys, isSame) }
+    package func ofAccount(_ keys: [String], provider: String? = nil, isSame: @escaping SettingRules.AccountTest)
+        -> Self
+    {
+        with { ($0.accountKeys, $0.providerKey, $0.isSameAccount) = (keys, provider, isSame) }
     }
 
     /// Returns the setting, which makes commands refuse a change at `path` if the result has a `problem`.

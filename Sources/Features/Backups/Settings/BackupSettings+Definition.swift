@@ -44,7 +44,10 @@ extension BackupSettings {
             .string(SettingParser.credential) { $0.isEmpty ? "" : SecretMask.text },
             [.secret, .reloadable], help: "the secret of the access key, at most 1 KB"
         ).ofAccount(
-            ["to", "time", "daily", "weekly", "folder", "bucket", "prefix", "endpoint", "region", "key_id", "addressing"]
+            [
+                "to", "time", "daily", "weekly", "folder", "bucket", "prefix", "endpoint", "region", "key_id",
+                "addressing",
+            ]
         ) { fields, _ in fields["key_id"]?.text?.isEmpty == false },
         SettingDefinition(
             "backup.addressing", \.backup.bucket.addressing, .choice, [.reloadable],

@@ -27,7 +27,7 @@ extension DNSSettings {
             [.secret, .reloadable, .credential], help: "the token, the key's secret, or the password"
         )
         .whenRemoved(signInLoss)
-        .ofAccount(["provider", "key_id", "key_algorithm", "server"]) { fields, stored in
+        .ofAccount(["provider", "key_id", "key_algorithm", "server"], provider: "provider") { fields, stored in
             fields["provider"] != nil && fields["provider"]?.line == stored("provider")
         },
         SettingDefinition(

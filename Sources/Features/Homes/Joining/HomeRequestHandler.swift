@@ -116,7 +116,8 @@ struct HomeRequestHandler {
         let oldName = name ?? context.links.linked?.own.name ?? Home.defaultName
         try await context.store.change { try $0.rename(name, to: newName) }
         let ingress = context.view.configuration.ingress
-        let isInSettings = oldName != newName && (ingress.preferredHomes.contains(oldName) || ingress.homeNames[oldName] != nil)
+        let isInSettings =
+            oldName != newName && (ingress.preferredHomes.contains(oldName) || ingress.homeNames[oldName] != nil)
         let advice =
             " [dns] still has the old name, which no longer applies. Change it with `sudo bramble config edit`."
         return .init(message: "\(name ?? "This home") is now called \(newName)." + (isInSettings ? advice : ""))

@@ -69,7 +69,7 @@ extension Configuration {
     }
 }
 
-extension SectionField<Configuration.Tunnel> {
+extension SectionField<TunnelSettings> {
     /// `[[tunnel]]`
     static let tunnel: [Self] = [
         Self(

@@ -25,7 +25,9 @@ struct OutsideServer: Hashable, Sendable {
         var urls = homes.flatMap(\.addresses).map(\.description)
         if !configuration.https.names.isEmpty { urls.append(configuration.https.acmeDirectoryURL) }
         urls += Features.all.flatMap { $0.outsideServers(in: configuration) }
-        let servers = urls.map { Self($0, defaultPort: $0.hasPrefix("ssh://") ? 22 : $0.hasPrefix("dns://") ? 53 : nil) }
+        let servers = urls.map {
+            Self($0, defaultPort: $0.hasPrefix("ssh://") ? 22 : $0.hasPrefix("dns://") ? 53 : nil)
+        }
         var seen = Set<String>()
         return servers.compactMap { $0 }.filter { seen.insert($0.host).inserted }
     }
