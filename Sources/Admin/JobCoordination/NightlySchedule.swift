@@ -1,3 +1,5 @@
+internal import Wire
+
 /// Decides when a nightly backup is due, for a node whose clock may be unset or wrong, and that may be off at night.
 public struct NightlySchedule: Hashable, Sendable {
     /// The last good backup.
@@ -42,7 +44,7 @@ public struct NightlySchedule: Hashable, Sendable {
 
     /// The delay before the next try: a minute, doubled for each failure in a row, and at most four hours.
     public static func backoff(afterFailures count: Int) -> Duration {
-        count < 1 ? .zero : .seconds(min(60 << min(count - 1, 8), 4 * 3600))
+        count < 1 ? .zero : Backoff(from: .seconds(60), to: .seconds(4 * 3600)).delay(doublings: count - 1)
     }
 
     private func night(of localTime: Int64) -> Int64 { (localTime - Int64(minuteOfDay) * 60) / Self.secondsPerDay }

@@ -53,7 +53,9 @@ struct CallPacer: Sendable {
 
     /// Takes note of a call's result, and pauses after an error.
     mutating func finish(_ result: ProviderResult, at now: Instant, using random: inout SeededGenerator) {
-        let backoff = Duration.seconds(1 << min(errorCount, 6)) * Double.random(in: 0.5...1, using: &random)
+        let backoff =
+            Backoff(from: .seconds(1), to: .seconds(64)).delay(doublings: errorCount)
+            * Double.random(in: 0.5...1, using: &random)
         let pause: Duration
         switch result {
         case .texts, .addresses, .done, .conflict, .refused:

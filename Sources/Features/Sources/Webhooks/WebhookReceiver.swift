@@ -133,17 +133,18 @@ final class WebhookReceiver: Job {
             return Self.wrongSecret
         }
         let deadline = ContinuousClock.now + Self.timeout
-        var (buffer, size, pause) = ([UInt8](repeating: 0, count: 32 << 10), 0, Duration.zero)
+        var (buffer, size) = ([UInt8](repeating: 0, count: 32 << 10), 0)
+        var backoff = Backoff(from: .milliseconds(1), to: .milliseconds(100))
         while ContinuousClock.now < deadline, !Task.isCancelled {
             let count = recv(delivery.body.descriptor, &buffer, buffer.count, Int32(MSG_DONTWAIT))
             if count == 0, delivery.body.isComplete { return verifier.isValid ? nil : Self.wrongSecret }
             if count < 0, errno == EAGAIN {
-                pause = min(pause * 2 + .milliseconds(1), .milliseconds(100))
-                _ = await sleepUnlessCancelled(pause)
+                _ = await sleepUnlessCancelled(backoff.next())
                 continue
             }
             guard count > 0 else { break }
-            (size, pause) = (size + count, .zero)
+            size += count
+            backoff.reset()
             guard size <= Self.maxBodySize else { return Self.tooLarge }
             verifier.update(Array(buffer.prefix(count)))
             await Task.yield()

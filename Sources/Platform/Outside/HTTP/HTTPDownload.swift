@@ -1,3 +1,5 @@
+internal import Wire
+
 /// Reads a large file from a public URL in constant memory. It follows redirects, and resumes after a break.
 ///
 /// It sends no credentials, and never follows a redirect from `https` to `http`. The caller limits the size.
@@ -49,8 +51,9 @@ public struct HTTPDownload {
                 return chunk
             } catch {
                 body = nil
+                let delay = Backoff(from: retryDelay, to: .seconds(60)).delay(doublings: failures)
                 guard maxOffset > 0, failures < Self.maxFailures,
-                    (try? await Task.sleep(for: retryDelay * (1 << failures))) != nil
+                    (try? await Task.sleep(for: delay)) != nil
                 else { throw error }
                 failures += 1
             }

@@ -1,6 +1,7 @@
 internal import Crypto
 internal import FoundationEssentials
 internal import Synchronization
+internal import Wire
 
 /// Sends signed requests to one bucket. It retries, slows down when asked to, and learns the region and the time.
 final class S3Connection: Sendable {
@@ -130,7 +131,7 @@ final class S3Connection: Sendable {
     }
 
     private func delay(after attempts: Int) -> Duration {
-        min(backoff * (1 << (attempts - 1)), Self.maxDelay) * Double.random(in: 0.5...1)
+        Backoff(from: backoff, to: Self.maxDelay).delay(doublings: attempts - 1) * Double.random(in: 0.5...1)
     }
 
     private static func sleep(_ duration: Duration) async throws(S3Error) {

@@ -1,3 +1,5 @@
+internal import Wire
+
 /// The intervals of alerting. All are multiples of the configured delay; the comments give them for 30 s.
 struct AlertTiming: Sendable {
     /// How long a failure must last.
@@ -21,6 +23,6 @@ struct AlertTiming: Sendable {
 
     /// The backoff after this many consecutive failures: it doubles from 5 s to 5 min.
     func backoff(afterFailures count: Int) -> Duration {
-        min(groupingWindow * (1 << min(max(count, 1) - 1, 10)), delay * 10, .seconds(300))
+        Backoff(from: groupingWindow, to: min(delay * 10, .seconds(300))).delay(doublings: count - 1)
     }
 }

@@ -1,5 +1,6 @@
 internal import FoundationEssentials
 internal import Synchronization
+internal import Wire
 
 /// Sends signed requests to Route 53. It retries while Route 53 is busy, and corrects for a wrong clock.
 final class Route53Connection: Sendable {
@@ -48,7 +49,8 @@ final class Route53Connection: Sendable {
             case .busy:
                 if let delay = response.retryAfter { throw await pacer.pause(for: delay) }
                 guard attempt < Self.maxAttempts else { break }
-                try? await Task.sleep(for: interval * (1 << attempt) * Double.random(in: 0.5...1))
+                let delay = Backoff(from: interval, to: .seconds(60)).delay(doublings: attempt)
+                try? await Task.sleep(for: delay * Double.random(in: 0.5...1))
             }
         }
         throw await pacer.pause(for: .seconds(5))

@@ -1,4 +1,5 @@
 internal import Synchronization
+internal import Wire
 
 /// DNS at Amazon Route 53. A batch deletes the record sets as they were read and creates the new ones, which makes it a
 /// compare-and-swap.
@@ -44,13 +45,13 @@ final class Route53Provider: DNSProvider {
     func waitForPropagation(timeout: Duration) async throws(DNSProviderError) {
         let deadline = ContinuousClock.now + timeout
         for (zone, changeID) in pendingChanges.withLock({ $0 }) {
-            var delay = Duration.milliseconds(500)
+            var backoff = Backoff(from: .milliseconds(500), to: .seconds(4))
             while try await !api.isInSync(changeID: changeID) {
+                let delay = backoff.next()
                 guard .now + delay < deadline else {
                     throw .transient("Route 53 hasn't passed the change to all of its name servers yet")
                 }
                 try? await Task.sleep(for: delay)
-                delay = min(delay * 2, .seconds(4))
             }
             pendingChanges.withLock { if $0[zone] == changeID { $0[zone] = nil } }
         }
