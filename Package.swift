@@ -229,7 +229,8 @@ let layers: [Target] = [
         path: "Sources/Features/Sources/Logic",
         swiftSettings: small),
     .target(
-        name: "Homes", dependencies: ["HomeRecords", "Publishing", "Releases", "ClusterState", "Wire", crypto],
+        name: "Homes",
+        dependencies: ["JobCoordination", "HomeRecords", "Publishing", "Releases", "ClusterState", "Wire", crypto],
         path: "Sources/Features/Homes/Logic",
         swiftSettings: simulated),
     .target(
@@ -292,7 +293,8 @@ let tests: [Target] = [
         path: "Tests/Platform/OutsideTests",
         swiftSettings: standard),
     .testTarget(
-        name: "HomesTests", dependencies: ["Homes", "HomeRecords", "Publishing", "Releases", "ClusterState", "Wire"],
+        name: "HomesTests",
+        dependencies: ["Homes", "JobCoordination", "HomeRecords", "Publishing", "Releases", "ClusterState", "Wire"],
         path: "Tests/Features/HomesTests",
         swiftSettings: standard),
     .testTarget(

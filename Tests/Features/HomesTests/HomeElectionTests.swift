@@ -1,4 +1,5 @@
 import HomeRecords
+import Homes
 import JobCoordination
 import Testing
 import Wire

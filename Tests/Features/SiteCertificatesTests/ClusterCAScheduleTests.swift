@@ -1,3 +1,4 @@
+@testable import SiteCertificates
 import Testing
 import Wire
 

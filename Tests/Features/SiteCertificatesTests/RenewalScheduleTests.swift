@@ -1,4 +1,5 @@
 import ClusterState
+@testable import SiteCertificates
 import Testing
 import Wire
 

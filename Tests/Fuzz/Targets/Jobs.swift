@@ -1,4 +1,5 @@
 import HomeRecords
+import Homes
 import JobCoordination
 import Wire
 

@@ -1,14 +1,15 @@
 internal import ClusterState
 internal import Membership
-public import Wire
+internal import NodeCore
+internal import Wire
 
 /// Decides when this node creates the cluster's certificate authority (CA), and when it records the CA's age.
 ///
 /// The live node with the lowest ID does both. No node does while nodes are still pairing or syncing, because a joining
 /// node discards its shared records.
-public struct ClusterCASchedule: Hashable, Sendable {
+struct ClusterCASchedule: Hashable, Sendable {
     /// The next step for this node.
-    public enum Step: Hashable, Sendable {
+    enum Step: Hashable, Sendable {
         /// Create a CA, because the cluster has none.
         case create
         /// Record the CA's age, as the number of age thresholds that it has passed.
@@ -28,11 +29,8 @@ public struct ClusterCASchedule: Hashable, Sendable {
     /// Partitioned nodes may each have created a CA. The CA that has passed more of these ages wins.
     static let ageThresholds = [Duration.seconds(600), .seconds(86400), .seconds(7 * 86400)]
 
-    /// Creates a schedule with no history.
-    public init() {}
-
     /// Updates the schedule from a snapshot, and returns the step that is due, if any.
-    public mutating func advance(_ node: NodeSnapshot, at now: Instant) -> Step? {
+    mutating func advance(_ node: NodeSnapshot, at now: Instant) -> Step? {
         advance(node.records.authority, isResponsible: node.isResponsibleForCA, at: now)
     }
 

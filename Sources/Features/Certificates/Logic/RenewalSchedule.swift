@@ -1,15 +1,16 @@
-public import ClusterState
+internal import ClusterState
 internal import Membership
-public import Wire
+internal import NodeCore
+internal import Wire
 
 /// Decides when this node obtains or renews the ACME certificate for the public names, and which step comes next.
 ///
 /// The live, up-to-date node with the lowest ID does the work. Its progress is replicated, so the next node can
 /// continue if it dies. The next node also steps in if the first stays idle for long, because the first may have an
 /// older version or different settings.
-public struct RenewalSchedule: Hashable, Sendable {
+struct RenewalSchedule: Hashable, Sendable {
     /// The next ACME step for this node.
-    public enum Step: Hashable, Sendable {
+    enum Step: Hashable, Sendable {
         /// Register the cluster's account with the ACME server.
         case register
         /// Order a certificate, and replicate the challenges.
@@ -40,14 +41,11 @@ public struct RenewalSchedule: Hashable, Sendable {
     /// How long each node defers to the one ranked before it. Longer than any ACME server takes.
     static let rankDelay = Duration.seconds(600)
 
-    /// Creates a schedule with no history.
-    public init() {}
-
     /// Updates the schedule from a snapshot, and returns the step that is due, if any.
     ///
     /// `time` is Unix time in seconds, or nil if the clock is not set. The node then does nothing, because it can
     /// neither tell a certificate's age nor verify the ACME server's.
-    public mutating func advance(
+    mutating func advance(
         _ node: NodeSnapshot, for desired: CertificateSpec, time: Int64?, at now: Instant
     ) -> Step? {
         advance(
@@ -56,7 +54,7 @@ public struct RenewalSchedule: Hashable, Sendable {
     }
 
     /// Whether this node should now ask the ACME server when to renew the certificate.
-    public static func isCheckDue(_ node: NodeSnapshot, for desired: CertificateSpec, time: Int64) -> Bool {
+    static func isCheckDue(_ node: NodeSnapshot, for desired: CertificateSpec, time: Int64) -> Bool {
         let issuance = node.records.issuance
         guard let rank = node.renewalRank, rank == 0 || issuance.isCompatible(with: desired),
             let due = IssuanceSchedule(issuance, for: desired).nextCheck(at: time)
@@ -100,7 +98,7 @@ extension Issuance {
     }
 
     /// When to request a new certificate, as Unix time in seconds.
-    public func nextAttempt(for desired: CertificateSpec, at time: Int64) -> Int64 {
+    func nextAttempt(for desired: CertificateSpec, at time: Int64) -> Int64 {
         IssuanceSchedule(self, for: desired).nextOrderTime(at: time)
     }
 }

@@ -118,10 +118,10 @@ struct Layer: Sendable {
             name: "Deploying", folder: "Features/Sources/Logic", isPure: true, butNot: ["NodeCore", "Archives"],
             others: ["Crypto"]),
         Layer(
-            name: "JobCoordination", folder: "Admin/JobCoordination", isPure: true, butNot: ["NodeCore", "Archives"]),
-        Layer(
             name: "Homes", folder: "Features/Homes/Logic", isPure: true, butNot: ["NodeCore", "Archives"],
             others: ["Crypto"]),
+        Layer(
+            name: "JobCoordination", folder: "Admin/JobCoordination", isPure: true, butNot: ["NodeCore", "Archives"]),
         Layer(name: "DNSFailover", folder: "Features/DNS/Logic", isPure: true, butNot: ["NodeCore", "Archives"]),
         Layer(name: "Alerting", folder: "Admin/Alerting", isPure: true, butNot: ["NodeCore", "Archives"]),
         Layer(name: "Registry", folder: "Admin/Registry", others: ["Synchronization"]),

@@ -1,4 +1,5 @@
 public import HomeRecords
+public import JobCoordination
 public import Wire
 
 /// What a home tells a linked one about jobs, first and after each change. Sending it shows that the home can run them.
