@@ -64,7 +64,7 @@ struct Status: ParsableCommand {
 extension StatusRenderer {
     /// Creates a renderer that also shows the features' tables and rows.
     init(withFeatures report: StatusReport, terminal: TerminalInfo) {
-        let order: ListOrder = ["apps", "*", "mirrors", "sources", "homes", "tunnels"]
+        let order: ListOrder = ["apps", "*", "sources", "homes", "tunnels"]
         let features = order.sorted(Features.all) { $0.name }
         let blocks = features.compactMap { $0.statusLines(of: report, terminal: terminal) }
         let rows = features.compactMap { $0.statusRow(of: report) }.map { ($0.label, $0.text) }
