@@ -47,35 +47,35 @@ struct TrafficTests {
         #expect(report.points.last?.ageSeconds == 0)
     }
 
-    @Test("a backup counts at the right age, and only when its session has ended")
-    func backup() throws {
+    @Test("a replica counts at the right age, and only when its session has ended")
+    func replica() throws {
         let node = NodeID(high: 0, low: 1)
         let (old, new) = (Session(node: node, bootCounter: 1, salt: 5), Session(node: node, bootCounter: 2, salt: 6))
-        var backups = TrafficBackups()
+        var replicas = TrafficReplicas()
         for time in stride(from: 0, through: 600, by: 10) {
-            if time == 90 || time == 100 { backups.add([4, 1], from: old, at: second(time)) }
-            if time == 570 { backups.add([50], from: new, at: second(time)) }
-            backups.record(at: second(time))
+            if time == 90 || time == 100 { replicas.add([4, 1], from: old, at: second(time)) }
+            if time == 570 { replicas.add([50], from: new, at: second(time)) }
+            replicas.record(at: second(time))
         }
-        #expect(backups.series(.hour, present: [old, new], at: second(600)).isEmpty)
+        #expect(replicas.series(.hour, present: [old, new], at: second(600)).isEmpty)
         var own = TrafficHistory(at: second(590)).series(.hour, current: [3], at: second(600))
-        for series in backups.series(.hour, present: [new], at: second(600)) { own.add(series) }
+        for series in replicas.series(.hour, present: [new], at: second(600)) { own.add(series) }
         #expect(own.steps.filter { !$0.isEmpty } == [[3], [8, 2]] && own.steps[8] == [8, 2])
         #expect(own.coveredSeconds == 510)
         let message = TelemetryMessage.traffic(increase: [4, 1], bootCounter: 1, salt: 5)
         #expect(try TelemetryMessage(decoding: message.bytes) == message)
     }
 
-    @Test("each node keeps the backup of one other, and only a few sessions for a day")
-    func backupLimits() {
+    @Test("each node keeps the replica of one other, and only a few sessions for a day")
+    func replicaLimits() {
         let nodes = (0..<50).map { NodeID(high: 0, low: $0) }
-        #expect(nodes.map { TrafficBackups.keeper(for: $0, among: nodes) } == nodes.dropFirst() + [nodes[0]])
-        #expect(TrafficBackups.keeper(for: nodes[0], among: [nodes[0]]) == nil)
-        var backups = TrafficBackups()
-        for node in nodes { backups.add([1], from: Session(node: node, bootCounter: 1, salt: 1), at: second(0)) }
-        #expect(backups.series(.day, present: [], at: second(1)).count == TrafficBackups.maxCount)
-        backups.record(at: second(86401))
-        #expect(backups.series(.day, present: [], at: second(86401)).isEmpty)
+        #expect(nodes.map { TrafficReplicas.keeper(for: $0, among: nodes) } == nodes.dropFirst() + [nodes[0]])
+        #expect(TrafficReplicas.keeper(for: nodes[0], among: [nodes[0]]) == nil)
+        var replicas = TrafficReplicas()
+        for node in nodes { replicas.add([1], from: Session(node: node, bootCounter: 1, salt: 1), at: second(0)) }
+        #expect(replicas.series(.day, present: [], at: second(1)).count == TrafficReplicas.maxCount)
+        replicas.record(at: second(86401))
+        #expect(replicas.series(.day, present: [], at: second(86401)).isEmpty)
     }
 
     @Test("percentiles come from the sum of the histograms")

@@ -8,7 +8,7 @@ enum TelemetryMessage: Hashable, Sendable {
     case vitals(VitalsSample)
     /// An event of the sender.
     case event(LoggedEvent, ageMilliseconds: UInt32, unixMilliseconds: Int64?)
-    /// The increase of the sender's counters since its last such message, for ``TrafficBackups``. The other values name
+    /// The increase of the sender's counters since its last such message, for ``TrafficReplicas``. The other values name
     /// its session.
     case traffic(increase: [UInt32], bootCounter: UInt64, salt: UInt64)
 

@@ -12,8 +12,8 @@ final class TrafficService: Sendable {
     private static let reuse = (minMembers: 10, time: Duration.seconds(30))
 
     private let context: any FeatureContext
-    private let backups = Mutex(TrafficBackups())
-    /// The counters up to which the peers have backups.
+    private let replicas = Mutex(TrafficReplicas())
+    /// The counters up to which the peers have replicas.
     private let backedUp = Mutex<[UInt64]>([])
     private let history = Mutex(TrafficHistory(at: MonotonicClock.now()))
     private let reports = Mutex<[TrafficRange: (report: TrafficReport, at: Instant)]>([:])
@@ -24,21 +24,21 @@ final class TrafficService: Sendable {
     func tick(at now: Instant) {
         guard history.withLock({ $0.nextSampleAt }) <= now, let counters else { return }
         history.withLock { $0.record(counters, at: now) }
-        backups.withLock { $0.record(at: now) }
-        backUp(counters)
+        replicas.withLock { $0.record(at: now) }
+        replicate(counters)
     }
 
-    /// Adds an increase of a peer's counters to its backup.
+    /// Adds an increase of a peer's counters to its replica.
     func receive(_ increase: [UInt32], from session: Session) {
-        backups.withLock { $0.add(increase, from: session, at: MonotonicClock.now()) }
+        replicas.withLock { $0.add(increase, from: session, at: MonotonicClock.now()) }
     }
 
-    /// Returns this node's series, plus its backups of the peers that are gone or have restarted.
+    /// Returns this node's series, plus its replicas of the peers that are gone or have restarted.
     func localSeries(_ range: TrafficRange) -> TrafficSeries {
         let now = MonotonicClock.now()
         let present = context.node.view.node?.members.filter(\.state.isPresent).map(\.session) ?? []
         var series = history.withLock { $0 }.series(range, current: counters ?? [], at: now)
-        for backup in backups.withLock({ $0 }).series(range, present: present, at: now) { series.add(backup) }
+        for replica in replicas.withLock({ $0 }).series(range, present: present, at: now) { series.add(replica) }
         return series
     }
 
@@ -59,7 +59,7 @@ final class TrafficService: Sendable {
     }
 
     /// Sends what the counters have gained to one peer. Without a peer it is dropped, because it would get a later time.
-    private func backUp(_ counters: [UInt64]) {
+    private func replicate(_ counters: [UInt64]) {
         let before = backedUp.withLock { $0 }
         backedUp.withLock { $0 = counters }
         let increase = counters.indices.map { index in
@@ -68,7 +68,7 @@ final class TrafficService: Sendable {
         guard increase.contains(where: { $0 > 0 }), let node = context.node.view.node else { return }
         // Alerts and telemetry came with the same version.
         let peers = node.members.filter { $0.state == .alive && $0.info.sendsAlerts }.map(\.id)
-        guard let keeper = TrafficBackups.keeper(for: node.session.node, among: peers) else { return }
+        guard let keeper = TrafficReplicas.keeper(for: node.session.node, among: peers) else { return }
         let message = TelemetryMessage.traffic(
             increase: increase, bootCounter: node.session.bootCounter, salt: node.session.salt)
         context.telemetry.send(message.bytes, to: [keeper])
