@@ -23,7 +23,7 @@ public protocol ControlOperation<Output>: Codable, Hashable, Sendable {
     var placement: Placement { get }
     /// What must be on the disks before a success is reported. By default, nothing.
     var persistence: Persistence { get }
-    /// Whether it only reads, and `watch` may repeat it ten times a second. By default, it may not.
+    /// Whether it only reads, and `watch` may repeat it five times a second. By default, it may not.
     var isWatchable: Bool { get }
 
     /// Whether it changes what the linked homes share, which a home that only follows can't. By default, it doesn't.
