@@ -446,7 +446,8 @@ let tests: [Target] = [
     .testTarget(
         name: "SiteCertificatesTests",
         dependencies: [
-            "SiteCertificates", "CTestStartup", "Alerting", "Homes", "HomeRecords", "Outside", "ClusterState", "Wire",
+            "SiteCertificates", "CTestStartup", "OperatorTools", "Alerting", "Homes", "HomeRecords", "Outside",
+            "ClusterState", "Wire",
             crypto, x509,
         ],
         path: "Tests/Features/SiteCertificatesTests", swiftSettings: standard),

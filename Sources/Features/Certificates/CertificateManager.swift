@@ -6,6 +6,7 @@ internal import Glibc
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
+internal import OperatorTools
 internal import Publishing
 internal import Settings
 internal import Synchronization

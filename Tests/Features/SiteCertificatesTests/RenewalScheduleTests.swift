@@ -1,4 +1,5 @@
 import ClusterState
+import OperatorTools
 @testable import SiteCertificates
 import Testing
 import Wire

@@ -2,7 +2,6 @@ internal import ClusterState
 internal import ControlAPI
 internal import Glibc
 internal import LinuxPlatform
-internal import NodeCore
 internal import Publishing
 internal import Settings
 internal import WebServer

@@ -4,6 +4,7 @@ internal import FeatureKit
 internal import Glibc
 internal import LinuxPlatform
 internal import NodeCore
+internal import OperatorTools
 internal import Settings
 
 /// This node's certificate and its renewal at one moment.

@@ -5,6 +5,7 @@ internal import Glibc
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
+internal import OperatorTools
 internal import Outside
 internal import Settings
 

@@ -1,14 +1,14 @@
-internal import ClusterState
+public import ClusterState
 
 /// A warning for the operator about the ACME certificate for the public names.
-struct CertificateWarning: Hashable, Sendable {
+public struct CertificateWarning: Hashable, Sendable {
     /// What is wrong, as a sentence without its full stop.
-    let problem: String
+    public let problem: String
     /// What to do about it, in sentences.
-    let advice: String
+    public let advice: String
 
     /// Creates the warning for one failed attempt. It names the `failed` names, or all desired ones if that is empty.
-    init(_ failure: IssuanceHistory.Failure, _ desired: CertificateSpec, failed: [FailedName] = []) {
+    public init(_ failure: IssuanceHistory.Failure, _ desired: CertificateSpec, failed: [FailedName] = []) {
         let names =
             failed.isEmpty ? desired : CertificateSpec(directoryURL: desired.directoryURL, names: failed.map(\.name))
         self.init(
@@ -19,7 +19,7 @@ struct CertificateWarning: Hashable, Sendable {
     init(problem: String, advice: String) { (self.problem, self.advice) = (problem, advice) }
 
     /// The problem, followed by the advice.
-    var text: String { "\(problem). \(advice)" }
+    public var text: String { "\(problem). \(advice)" }
 }
 
 extension Issuance {
@@ -30,7 +30,7 @@ extension Issuance {
     private static let expiryWarningDays: Int64 = 14
 
     /// The current warning; nil if all is well. `time` is Unix time in seconds, or nil if the clock is not set.
-    func warning(for desired: CertificateSpec, at time: Int64?) -> CertificateWarning? {
+    public func warning(for desired: CertificateSpec, at time: Int64?) -> CertificateWarning? {
         guard !desired.names.isEmpty else { return nil }
         let history = history(for: desired)
         // A different kind of failure also affects the working names, once their certificate is close to expiry.
@@ -85,7 +85,7 @@ extension CertificateSpec {
 
 extension IssuanceHistory.Failure {
     /// Why there is no certificate, as a part of a sentence.
-    func text(for desired: CertificateSpec) -> String {
+    public func text(for desired: CertificateSpec) -> String {
         let serverHost =
             desired.directoryURL.split(separator: "/").dropFirst().first.map(String.init) ?? desired.directoryURL
         let host = serverHost.hasSuffix(".letsencrypt.org") ? "Let's Encrypt" : serverHost
