@@ -115,8 +115,8 @@ class Dashboard:
 
     def _on_console(self, message: ConsoleMessage) -> None:
         url = message.location.get("url", "")
-        # The browser asks for the tab's icon whenever it likes, also while a test has locked it out.
-        is_icon = "favicon" in url or url.endswith("/bramble.svg") and "403" in message.text
+        # The browser asks for the tab's icon whenever it likes, also while a test locks it out or unplugs its node.
+        is_icon = "favicon" in url or url.endswith("/bramble.svg") and bool(re.search("403|net::", message.text))
         is_fetched = url.startswith(self.origin + "/api/") or url.endswith("/.bramble/health")
         is_handled = HANDLED_FAILURE.match(message.text) and (is_fetched or is_icon)
         if message.type == "error" and not is_handled:
