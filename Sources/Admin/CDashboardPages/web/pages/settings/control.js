@@ -13,7 +13,6 @@ export const mask = "<secret>";
  * @type {Record<string, string>}
  */
 const choiceLabels = {
-  json: "JSON to a URL",
   off: "Off",
   nearest: "The one that got the request",
   "round-robin": "Each in turn",
