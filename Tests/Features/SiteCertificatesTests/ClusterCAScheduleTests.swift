@@ -2,8 +2,6 @@
 import Testing
 import Wire
 
-@testable import NodeCore
-
 struct ClusterCAScheduleTests {
     private struct Look {
         let second: Int

@@ -4,8 +4,6 @@ import OperatorTools
 import Testing
 import Wire
 
-@testable import NodeCore
-
 @Suite("Who gets certificates for public names, and when")
 struct RenewalScheduleTests {
     private static let spec = CertificateSpec(directoryURL: "https://ca.example/dir", names: ["a.example"])

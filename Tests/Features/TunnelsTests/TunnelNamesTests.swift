@@ -2,8 +2,6 @@ import Testing
 @testable import Tunnels
 import Wire
 
-@testable import FeatureKit
-
 @Suite("The names in cloudflared's configuration")
 struct TunnelNamesTests {
     private func names(version: Int = 3, _ rules: (host: String, path: String, service: String)...) -> [String]? {

@@ -47,7 +47,7 @@ struct ReplyWatcherTests {
         #expect(callCount.value == 1)
     }
 
-    @Test("updates that leave the reply as it is don't end the wait, and cause ten attempts a second at most")
+    @Test("updates that leave the reply as it is don't end the wait, and cause five attempts a second at most")
     func unrelatedUpdates() async throws {
         serve()
         let updates = Task { [watcher] in
