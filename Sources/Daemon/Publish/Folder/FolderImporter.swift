@@ -78,8 +78,8 @@ struct FolderImporter {
         return FolderImportRetry(after: failure, given: latest, earlier: earlier, at: MonotonicClock.now())
     }
 
-    private func translator(_ directory: String) -> NetlifyImport {
-        NetlifyImport(of: nil, in: releaseManager.store, daemonState, folder: directory)
+    private func translator(_ directory: String) -> DeferredNetlifyImport {
+        DeferredNetlifyImport { NetlifyImport(of: nil, in: releaseManager.store, daemonState, folder: directory) }
     }
 
     // MARK: - Before the first publish
