@@ -10,9 +10,7 @@ extension JobContext: SitePublisher {
         try ProgramImporter.read(descriptor, into: &release)
     }
 
-    func translator(for host: HostName?) -> any SiteTranslator {
-        DeferredNetlifyImport { [store, daemonState] in NetlifyImport(of: host, in: store, daemonState) }
-    }
+    func translator(for host: HostName?) -> any SiteTranslator { NetlifyImport(of: host, in: store, daemonState) }
 
     func publish(_ site: ImportedSite, _ options: PublishOptions, while shouldContinue: @Sendable () -> Bool)
         -> PublishOutcome
