@@ -27,7 +27,7 @@ def toggle_more(scope):
 
 
 @pytest.mark.parametrize(("page", "button", "count"), [
-    ("apps", "Add an app", 2), ("apps", "Add a service", 1), ("sites", "Add a site", 1), ("sites", "Add a mirror", 4),
+    ("apps", "Add an app", 3), ("apps", "Add a service", 2), ("sites", "Add a site", 1), ("sites", "Add a mirror", 4),
     ("settings", "Add site", 1), ("settings", "Add mirror", 4), ("settings/alerts", "Add alert", 2),
     ("settings/private", "Protect a path", 3), ("settings/tokens", "New token", 2),
     ("settings/tunnels", "Add Cloudflare", 1), ("settings/tunnels", "Add another kind", 1),

@@ -21,7 +21,8 @@ import { badge, format } from "./ui/index.js";
  * @typedef {object} App
  * @property {string} name
  * @property {string[]} places
- * @property {number} port
+ * @property {number} port with an image, one that Bramble has picked
+ * @property {string} [image] the setting: a reference, or "file" for a dropped archive
  * @property {Copy[]} copies
  * @property {string} [release] the one that all Pis should run
  * @property {import("./upload/progress.js").Release[]} [releases]
@@ -31,6 +32,28 @@ import { badge, format } from "./ui/index.js";
  * @property {Traffic} [now]
  * @property {Traffic} [hour]
  */
+
+/** @param {import("./types.js").Status | undefined} status @param {string | undefined} name @returns {App | undefined} */
+export const findApp = (status, name) => status?.apps?.find((/** @type {App} */ app) => app.name === name);
+
+/**
+ * The port of the [[service]] whose image this app runs; undefined for any other app.
+ * @param {App | undefined} app
+ */
+export const servicePort = (app) => (app?.image && app.places.length === 0 ? /^service-(\d+)$/.exec(app.name)?.[1] : undefined);
+
+/**
+ * How far the Pis are with a release, as in `RolloutProgress.swift`. With `isCurrent`, it's the one that they should run.
+ * @param {App | undefined} app @param {string} id the release's whole ID
+ */
+export function rolloutOf(app, id) {
+  /** @param {string | undefined} prefix */
+  const matches = (prefix) => !!prefix && id.startsWith(prefix);
+  const present = app?.copies.filter((copy) => copy.node && !copy.absent) ?? [];
+  const done = present.filter((copy) => matches(copy.release) && copy.state !== "down");
+  const refused = present.filter((copy) => matches(copy.refused_release) && !done.includes(copy));
+  return { isCurrent: matches(app?.release), total: present.length, done: done.length, refused: refused.map((copy) => copy.name) };
+}
 
 /**
  * The errors that visitors saw.

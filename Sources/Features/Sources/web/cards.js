@@ -1,5 +1,6 @@
 // The card of the repository or bucket that a site or an app follows.
 import { api } from "../../api.js";
+import { findApp, servicePort } from "../../app-state.js";
 import { isReported } from "../../conditions/state.js";
 import { bucketKeys, liveBadge, message } from "../../pages/deploy/parts.js";
 import { editEntry, removeEntryButton, unusedName } from "../../pages/settings/entries.js";
@@ -38,6 +39,7 @@ const questions = {
   token: ["Access token, if it is private", "Or give its SSH address above, and you get a deploy key."],
   branch: ["Branch", "The branch that visitors see.", "Automatic"],
   build: ["Build command", "Such as `hugo --minify`. Plain files need none."],
+  image: ["Image for the build", "The build command runs in it, such as `node:22`."],
   folder: ["Folder to publish", "The one that the build makes, or one in the repository."],
   hugo_version: ["Hugo version", "Such as `0.150.0`, which is downloaded once. Type `installed` to use the Hugo that is already on the Pi.", "Automatic"],
   previews: ["Branches to preview", "They become drafts. `*` stands for all."],
@@ -63,7 +65,7 @@ function entry({ site, app }, isBucket) {
     ...common,
     title: "Follow a repository",
     text: app ? undefined : "Bramble finds its default branch, and builds it if it has a Hugo site or a netlify.toml.",
-    keys: [["repository", "token"], ["branch", "build", "folder", ...(app ? [] : ["hugo_version", "previews"]), "interval", "time_limit"]],
+    keys: [["repository", "token"], ["branch", "build", "image", "folder", ...(app ? [] : ["hugo_version", "previews"]), "interval", "time_limit"]],
   };
 }
 
@@ -157,4 +159,4 @@ function sourceCard(status, target, previewActions) {
 export const siteCards = (status, site, previewButtons) => ({ above: sourceCard(status, { site }, ({ release, branch }) => previewButtons(release, branch)) });
 
 /** @type {import("../../extensions.js").Extension["appCards"]} */
-export const appCards = (status, app, exists) => (exists || findSource(status, { app })) && sourceCard(status, { app });
+export const appCards = (status, app, exists) => ((exists && !servicePort(findApp(status, app))) || findSource(status, { app })) && sourceCard(status, { app });

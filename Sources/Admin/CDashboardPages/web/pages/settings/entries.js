@@ -22,6 +22,8 @@ import { loadSettings, settingAt } from "./store.js";
  * @property {Child} [empty]
  * @property {Entry} [initial] what a new entry starts with, instead of the defaults
  * @property {(table: import("./store.js").Settings) => Entry} [choose] initial values that depend on the other settings
+ * @property {(texts: Record<string, string>, entry: Entry, table: import("./store.js").Settings) => Entry} [derive] values that follow
+ *   other fields until the user types in their own. `entry` is what the dialog started with
  * @property {Keys | ((texts: Record<string, string>) => Keys)} keys the first field is required
  * @property {import("./questions.js").Questions} [questions] in place of the section's
  * @property {(texts: Record<string, string>) => string} [suggestName] for a new entry whose name is left empty
@@ -35,6 +37,12 @@ import { loadSettings, settingAt } from "./store.js";
 const hostField = /** @type {Field} */ ({ key: "host", type: "string", required: true, help: "the site's name: `blog.example.org`" });
 /** Leaves room for a number in the shortest limit, which is 24. */
 const maxSuggestedName = 21;
+
+/**
+ * A valid name for an entry, made of any text; undefined if nothing of it is left.
+ * @param {string} text
+ */
+export const nameFrom = (text) => slug(text).slice(0, maxSuggestedName).match(/[a-z0-9]+/g)?.join("-");
 
 /** @param {string} section @param {string} name */
 export const entryPath = (section, name) => `${section}.${JSON.stringify(name)}`;
@@ -52,7 +60,7 @@ function emptyValue(field, old) {
  * Opens the dialog for an entry, or for a new one without `name`.
  * @param {Options} options @param {string} [name]
  */
-export async function editEntry({ section, noun, shows = () => true, initial = {}, choose, keys, questions, suggestName, combined, title, text, onsaved }, name) {
+export async function editEntry({ section, noun, shows = () => true, initial = {}, choose, derive, keys, questions, suggestName, combined, title, text, onsaved }, name) {
   const table = await loadSettings();
   const setting = settingAt(table, section);
   const [fields, identity, entries] = [setting?.fields ?? [], setting?.identity ?? hostField.key, setting?.value ?? {}];
@@ -65,9 +73,10 @@ export async function editEntry({ section, noun, shows = () => true, initial = {
   if (combined) texts[combined.keys[0]] = combined.join(entry);
   /** @type {number | undefined} */
   let revision = table.revision;
+  const typedKeys = new Set();
   const body = keep(h("div", { class: "stack" }));
   const layout = () => (typeof keys === "function" ? keys(texts) : keys);
-  const suggestion = () => unusedName(slug(suggestName?.(texts) ?? "").slice(0, maxSuggestedName).match(/[a-z0-9]+/g)?.join("-") ?? noun, Object.keys(entries).map((name) => ({ name })));
+  const suggestion = () => unusedName(nameFrom(suggestName?.(texts) ?? "") ?? noun, Object.keys(entries).map((name) => ({ name })));
 
   /** @param {Field} field */
   function controlOf(field) {
@@ -76,11 +85,13 @@ export async function editEntry({ section, noun, shows = () => true, initial = {
     function ontext(text) {
       const answered = layout()[0].filter((other) => texts[other]);
       texts[key] = text;
+      typedKeys.add(key);
+      for (const [other, value] of Object.entries(derive?.(texts, entry, table) ?? {})) if (!typedKeys.has(other)) texts[other] = String(value ?? "");
       render();
       // Another kind may fold a field that still has a value.
       for (const other of answered) body.querySelectorAll(`[name=${other}]`).forEach(unfold);
     }
-    const schema = withQuestion(field, section, texts.kind, questions);
+    const schema = withQuestion(field, section, texts.image?.trim() ? "image" : texts.kind, questions);
     // A bucket's name may be a part of the endpoint.
     schema.required = !(key === "bucket" && texts.endpoint) && (field.required || key === identity || key === layout()[0][0]);
     if (key === combined?.keys[0]) schema.type = "list";

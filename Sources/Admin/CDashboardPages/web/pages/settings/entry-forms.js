@@ -38,7 +38,8 @@ export function unusedPort(table, first) {
   const entries = (section) => Object.entries(settingAt(table, section)?.value ?? {});
   const used = [
     table.settings.filter(({ key }) => key === "port").map(({ value }) => value),
-    entries("app").map(([, { port }]) => port),
+    // With an image, the port is inside the container.
+    entries("app").flatMap(([, { port, image }]) => (image ? [] : port)),
     entries("service").flatMap(([port, { to }]) => [Number(port), to]),
     Object.values(featureSections()).flatMap(({ ports }) => ports?.(table) ?? []),
   ].flat();
@@ -52,11 +53,13 @@ export const entryForms = {
   app: {
     section: "app",
     noun: "app",
-    keys: [["path", "port"]],
+    keys: [["path", "image", "port"]],
     combined: { keys: ["path", "names", "routes"], join: joinAddresses, split: splitAddresses },
     choose: (table) => ({ port: unusedPort(table, 8000) }),
+    // A port on the Pis means nothing inside a container, nor the other way round.
+    derive: ({ image = "" }, app, table) => ({ port: !image.trim() === !app.image ? app.port : app.image && unusedPort(table, 8000) }),
     suggestName: ({ path }) => lines(path)[0]?.split("/").filter(Boolean).at(-1)?.replace(/^www\./i, "").split(".")[0] ?? "",
   },
-  service: { section: "service", noun: "service", keys: [["port"]], text: "A program that you run on your Pis yourself, such as a database." },
+  service: { section: "service", noun: "service", keys: [["port", "image"]], text: "A program such as a database. Bramble runs it from an image, or you run it on your Pis yourself." },
   sites: { section: "sites", noun: "site", keys: [["host"]] },
 };

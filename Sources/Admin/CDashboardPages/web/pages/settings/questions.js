@@ -2,7 +2,7 @@
 import { featureSections } from "../../extensions.js";
 
 /** @typedef {[label: string, hint?: string, placeholder?: string]} Question an empty hint stands for the table's help */
-/** @typedef {Record<string, Question>} Questions by key; "key kind" applies to one kind or provider */
+/** @typedef {Record<string, Question>} Questions by key; "key kind" applies to one kind or provider, and "key image" to an entry with an image */
 
 /** @type {Questions} */
 export const bucketQuestions = {
@@ -17,19 +17,29 @@ export const bucketQuestions = {
 /** @type {Questions} */
 const site = { fallback: ["Page for unknown addresses"], listings: ["List the files of folders"] };
 
+/** @type {Questions} */
+const container = {
+  command: ["Command in the image", "Leave it empty to use the image's own"],
+  volumes: ["Folders to keep", "Paths in the container, such as `/data`. The image's own volumes are always kept. Each Pi has its own copy"],
+  env: ["Environment variables"],
+  memory: ["Most memory"],
+};
+
 /** @type {Record<string, Questions>} */
 const sections = {
   app: {
     path: ["Where should visitors find it?", "A path such as `/guestbook`, a name such as `book.example.org`, or both: `example.org/book`", "/guestbook"],
     port: ["Which port does it listen on?", "Keep this number if your program takes its port from the variable `PORT`"],
+    "port image": ["Which port does it listen on?", "The port inside the container. Leave it empty to use the image's", "Automatic"],
+    image: ["Does it run in an image?", "Optional. A ready-made app such as `traefik/whoami`, or a runtime for your folder such as `node:22`", "No image"],
+    build: ["Build command", "It runs once in the image when you publish a folder, such as `npm ci`"],
+    ...container,
     check: ["Page that shows it works", "", "/up"],
     check_host: ["Host name for that page", "For an app that answers only to its own name"],
     strip: ["Hide the path from the app"],
     balance: ["Which Pi answers", "An app that keeps sessions in memory needs the same Pi for each visitor"],
     limit: ["Most requests at once"],
     backup: ["Who answers if no Pi can"],
-    memory: ["Most memory"],
-    env: ["Environment variables"],
     save_state: ["Back up its data"],
     start_timeout: ["Time to start"],
     connect_timeout: ["Time to connect"],
@@ -39,6 +49,8 @@ const sections = {
   },
   service: {
     port: ["Which port do people connect to?", "The cluster passes each connection to a Pi on which your program answers", "5432"],
+    image: ["Does it run in an image?", "Optional. With an image such as `redis:7`, Bramble runs it on each Pi", "No image"],
+    ...container,
     to: ["Your program's own port"],
     check: ["Page that shows it works", "Such as `http://:8008/primary`, without a host. A Pi gets connections only while this page has the status 200"],
   },
