@@ -45,8 +45,8 @@ def test_a_program_is_published_drained_and_rolled_back_through_a_takeover(lab, 
         (first / "bin").mkdir()
         (first / helper).write_text(RUN.format(name="one"), encoding="ascii")
         drop(dashboard, first)
-        expect(main).to_contain_text("The Pis have your program")
         runs(1, 3)
+        expect(main).to_contain_text("Your app is live")
         assert ask(lab)["app"] == "one" and Path(leader.data_path, "apps/guestbook/current/.hidden").exists()
 
         dashboard.button("Publish again").click()
@@ -69,7 +69,7 @@ def test_a_program_is_published_drained_and_rolled_back_through_a_takeover(lab, 
         assert ask(lab)["app"] == "one"
         drop(dashboard, version("bad", RUN.replace("app.py {name}", "-m http.server")))
         expect(main).to_contain_text("The earlier one keeps running")
-        expect(main).to_contain_text("Drop your program here")
+        expect(main).to_contain_text("Your app didn't start")
         dashboard.check("apps-refused")
         helpers[one].add_line("app guestbook", "Listening on port 8000")
         helpers[other].add_line("app guestbook", f"Can't open {MARKUP}", 3)
@@ -138,5 +138,6 @@ def test_a_new_app_asks_for_its_program_and_says_when_that_is_taken_back(single,
         (folder / "link").unlink()
         drop(dashboard, folder)
         expect(main).to_contain_text("was taken back", timeout=40_000)
+        expect(main.locator(".upload")).to_contain_text("Your app didn't start")
         dashboard.page.reload()
         expect(main).to_contain_text("was taken back")

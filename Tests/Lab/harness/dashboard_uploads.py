@@ -2,6 +2,7 @@
 
 import io
 import json
+import re
 import zipfile
 from pathlib import Path
 from typing import Any
@@ -70,7 +71,8 @@ def drop(dashboard: Dashboard, *paths: Path) -> None:
 def choose(dashboard: Dashboard, path: Path) -> None:
     """Picks a folder or an archive with the box's buttons, as on a phone."""
     with dashboard.page.expect_file_chooser() as chooser:
-        dashboard.button("Choose a folder" if path.is_dir() else "Choose a zip").click()
+        name = re.compile("Choose a folder" if path.is_dir() else "Choose a (zip|file)")
+        dashboard.page.get_by_role("button", name=name).click()
     chooser.value.set_files(path)
 
 

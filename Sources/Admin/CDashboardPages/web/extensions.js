@@ -37,6 +37,19 @@
  */
 
 /**
+ * What the drop box shows in place of an upload. `publish` sends the dropped files to an app.
+ * @typedef {(actions: {publish: (app: string) => void, cancel: () => void}) => Child} Proposal
+ */
+/**
+ * What the drop box of an app asks a feature.
+ * @typedef {object} ProgramDrops
+ * @property {(source: import("./upload/sources.js").Source, app: string | undefined, signal: AbortSignal) => Promise<Proposal | undefined>} propose
+ *   before the upload. Without `app`, the files are for a new one
+ * @property {(error: unknown, app: string) => Proposal | undefined} remedy for an upload that has failed
+ * @property {(status: Status, app: string) => Child} progress while the node works on the upload
+ */
+
+/**
  * @typedef {object} Extension
  * @property {number} order where several features add to one list, lower numbers come first
  * @property {import("./advice-rules.js").Advice} [advice]
@@ -55,6 +68,7 @@
  * @property {(status: Status, site: string | undefined, previewButtons: PreviewButtons) => {above?: Child, below?: Child}} [siteCards]
  *   above and below a site's drafts and releases
  * @property {(status: Status, app: string, exists: boolean) => Child} [appCards] on an app's page, which may be that of a removed app
+ * @property {ProgramDrops} [programDrops]
  * @property {OutsideSteps} [outsideSteps] for other features' guides
  * @property {{unsharedName: string, connectorResult: (tunnel: import("./types.js").Tunnel) => Result}} [linkTunnel] for the link between homes
  * @property {(options: {app?: string, tunnel?: string, node?: string, choosesSource?: boolean, signal?: AbortSignal}) => {element: HTMLElement}} [logViewer]
@@ -88,6 +102,8 @@ export const featureEvent = (kind) => extensions.find(({ events }) => events?.[k
 
 /** @param {Status} status @param {string} app @param {boolean} exists */
 export const featureAppCards = (status, app, exists) => extensions.map(({ appCards }) => appCards?.(status, app, exists));
+
+export const programDrops = () => extensions.find((extension) => extension.programDrops)?.programDrops;
 
 /** The keys of the status's lists whose entries belong to a site or an app. */
 export const statusLists = () => extensions.flatMap(({ statusList }) => statusList ?? []);

@@ -1,11 +1,14 @@
 // The box that publishes a dropped or chosen folder or archive. An upload goes on while other pages are shown.
 import { advice } from "./advice.js";
 import { APIError } from "./api.js";
+import { findApp, rolloutOf } from "./app-state.js";
+import { programDrops } from "./extensions.js";
+import { href, navigate } from "./router.js";
 import { liveURL, siteURL } from "./site-url.js";
 import { latest, subscribe } from "./stream.js";
 import { announce, button, errorMessage, field, format, h, icon, isAbort, notice, row, toast, update } from "./ui/index.js";
 import { nodeChips, previewURL, releasesOf, steps } from "./upload/progress.js";
-import { offers, partialQuestion, passwordQuestion, serverCodeQuestion } from "./upload/questions.js";
+import { offers, partialQuestion, passwordQuestion, programInvitation, serverCodeQuestion } from "./upload/questions.js";
 import { archiveExtensions, fromDrop, fromFiles, isHidden, isVersionControl } from "./upload/sources.js";
 import { publish } from "./upload/transfer.js";
 
@@ -17,11 +20,15 @@ import { publish } from "./upload/transfer.js";
  * @property {AbortController} controller
  * @property {import("./upload/transfer.js").Progress} progress
  * @property {Set<string>} known the releases that were there before
+ * @property {string} [previous] the app's release before
  * @property {Source} [source]
+ * @property {import("./extensions.js").Proposal} [proposal]
  * @property {{files?: number, bytes: number}} [sent]
  * @property {boolean} [wasRetried]
  * @property {Report} [report]
  * @property {boolean} [wasListed] whether the status has shown the release as the report describes it
+ * @property {number} [statuses] how many have come since the report
+ * @property {boolean} [wasLive] whether the app has answered with the release
  * @property {unknown} [error]
  */
 
@@ -34,15 +41,35 @@ const uploads = new Map();
 const changes = new EventTarget();
 
 /** @param {Upload} upload */
-const isRunning = (upload) => !upload.report && !upload.error;
+const isRunning = (upload) => !upload.report && !upload.error && !upload.proposal;
 /** @param {import("./upload/progress.js").Release} release */
 const identity = (release) => `${release.number} ${release.release}`;
+
+/**
+ * What has become of an app's release. It's "over" once the box has nothing more to say about it.
+ * @param {Upload} upload @param {Report} report
+ */
+function followRollout(upload, { outcome }) {
+  const app = findApp(latest("status"), upload.target.app);
+  const rollout = rolloutOf(app, outcome.release);
+  const { isCurrent, total, done, refused } = rollout;
+  // The status may lag behind the report. But a release may also be taken back before any status shows it.
+  upload.wasListed ||= isCurrent || (upload.statuses ?? 0) > 3;
+  const isSettled = isCurrent && total > 0 && done + refused.length === total;
+  const isGone = upload.wasListed && !isCurrent;
+  const isTakenBack = isGone && (refused.length > 0 || !app?.release || app.release === upload.previous);
+  const isLive = isSettled && done > 0;
+  upload.wasLive ||= isLive;
+  const state = isLive ? "done" : upload.wasLive ? "over" : isSettled || isTakenBack ? "failed" : isGone ? "over" : "starting";
+  return { ...rollout, state };
+}
 
 /**
  * Whether a finished upload's release has since been replaced, removed, or made live as a draft.
  * @param {Upload} upload
  */
 function isOutdated(upload) {
+  if (upload.report && upload.target.app) return followRollout(upload, upload.report).state === "over";
   const outcome = upload.report?.outcome;
   if (!outcome) return false;
   const releases = releasesOf(latest("status"), upload.target);
@@ -62,7 +89,7 @@ addEventListener("beforeunload", (event) => {
 async function run(key, target, read, sent) {
   const known = new Set(releasesOf(latest("status"), target).map(identity));
   /** @type {Upload} */
-  const upload = { target, known, sent, controller: new AbortController(), progress: { step: "read", fraction: 0 } };
+  const upload = { target, known, previous: findApp(latest("status"), target.app)?.release, sent, controller: new AbortController(), progress: { step: "read", fraction: 0 } };
   const notify = () => changes.dispatchEvent(new Event("change"));
   /** @param {Upload["progress"]} progress */
   function onprogress(progress) {
@@ -76,6 +103,8 @@ async function run(key, target, read, sent) {
   announce("Publishing.");
   try {
     upload.source = await read(upload.controller.signal);
+    if ((target.app || target.isNewApp) && !target.skipsOffer) upload.proposal = await programDrops()?.propose(upload.source, target.app, upload.controller.signal);
+    if (upload.proposal || target.isNewApp) return void notify();
     upload.report = await publish(upload.source, target, onprogress, upload.controller.signal);
     upload.source = undefined;
   } catch (error) {
@@ -85,24 +114,45 @@ async function run(key, target, read, sent) {
   notify();
   // A box that is on the screen cancels the event.
   const isUnseen = changes.dispatchEvent(new Event(key, { cancelable: true }));
-  if (isUnseen) toast(upload.error ? errorMessage(upload.error) : headline(upload), upload.error ? "bad" : "good");
+  if (isUnseen) toast(upload.error ? errorMessage(upload.error) : headline(upload), upload.error ? "bad" : target.app ? "accent" : "good");
   else if (upload.report) announce(headline(upload));
 }
 
 /** @param {Upload} upload */
 function headline({ target, report, wasRetried }) {
   if (report?.outcome.unchanged && !wasRetried) return "Nothing has changed";
-  return target.app ? "The Pis have your program" : report?.outcome.draft ? "Your draft is ready" : "Your site is live";
+  return target.app ? "Your app is starting" : report?.outcome.draft ? "Your draft is ready" : "Your site is live";
+}
+
+/** @param {Upload} upload @param {Report} report @param {import("./ui/dom.js").Child} again @returns {[string, import("./ui/dom.js").Child]} */
+function appResult(upload, report, again) {
+  const { state, isCurrent, total, done, refused } = followRollout(upload, report);
+  const { outcome, bytes } = report;
+  const where = refused.length > 0 ? ` on ${format.list(refused)}` : "";
+  const [tone, mark, title, text] =
+    state === "failed"
+      ? ["bad", icon("error"), "Your app didn't start", `It didn't answer${where}.${isCurrent ? "" : " The Pis are as they were before."}`]
+      : state === "done"
+        ? [where ? "warn" : "good", icon(where ? "warning" : "check"), "Your app is live", `It answers on ${done} of ${format.count(total, "Pi")}${where && `, but not${where}`}.`]
+        : ["neutral", h("span", { class: "spinner" }), "Your app is starting", `The Pis start it one after the other. It answers on ${done} of ${total}.`];
+  const content = [
+    h("span", { class: ["tile large", tone] }, mark),
+    h("p", { class: "state-title", role: state === "failed" ? "alert" : "status" }, title),
+    h("p", { class: "quiet" }, outcome.unchanged && !upload.wasRetried ? "Nothing has changed. " : `Release ${outcome.number ?? outcome.release.slice(0, 8)}: ${format.bytes(bytes)}. `, text),
+    outcome.note && notice("accent", advice(outcome.note)),
+    row(tone !== "good" && button("Open the log", { href: href("apps", upload.target.app ?? "", "log"), kind: state === "failed" ? "primary" : undefined }), again),
+  ];
+  return [state, content];
 }
 
 /** @param {Upload} upload @param {Report} report @param {import("./ui/dom.js").Child} again */
 function success(upload, { outcome, files, bytes, warnings = [], left_out: leftOut, hasNetlifyFile }, again) {
   const { target, sent } = upload;
   const name = outcome.number ? `Release ${outcome.number}` : `Draft ${outcome.release.slice(0, 8)}`;
-  const size = target.app ? format.bytes(bytes) : `${format.count(files, "file")}, ${format.bytes(bytes)}`;
+  const size = `${format.count(files, "file")}, ${format.bytes(bytes)}`;
   const saved = !sent ? " No file had to be sent." : sent.files && sent.files < files && !hasNetlifyFile ? ` Only ${format.count(sent.files, "file")} had to be sent.` : "";
   const place = target.addTo && target.addTo !== "/" ? ` Your files are in ${target.addTo}.` : "";
-  const next = outcome.draft ? " Visitors don't see it yet." : target.app && !outcome.unchanged ? " They start it one after the other." : "";
+  const next = outcome.draft ? " Visitors don't see it yet." : "";
   const skipped = [leftOut?.faults, leftOut?.others].flatMap((list) => list?.files ?? []).map((file) => `${file.path} (${file.reason})`);
   /** @type {string[]} what the site's card shows already */
   const shown = latest("status")?.site.hosts?.find((/** @type {{name: string}} */ host) => host.name === target.site)?.advice ?? [];
@@ -117,25 +167,26 @@ function success(upload, { outcome, files, bytes, warnings = [], left_out: leftO
     hasNetlifyFile && notice("neutral", "Bramble translates the rules of netlify.toml into the files _redirects and _headers."),
     warnings.map((/** @type {string} */ text) => !text.includes(" add start_page=") && notice("warn", advice(format.sentence(text)))),
     skipped.length > 0 && notice("neutral", `Left out: ${format.list(skipped)}.`),
-    row(!target.app && button(outcome.draft ? "Open the preview" : "Open your site", { href: link, kind: "primary", icon: "external" }), again),
+    row(button(outcome.draft ? "Open the preview" : "Open your site", { href: link, kind: "primary", icon: "external" }), again),
   ];
 }
 
 /**
- * Returns the box for a site, or for an app's program. Create it once for a page.
- * @param {{site?: string, app?: string, title?: string, allowsDraft?: boolean, onpublished?: (report: Report) => void}} options
+ * Returns the box for a site, for an app's program, or for an app that doesn't exist yet. Create it once for a page.
+ * @param {{site?: string, app?: string, isNewApp?: boolean, title?: string, allowsDraft?: boolean, onpublished?: (report: Report) => void}} options
  * @param {AbortSignal} signal
  */
-export function publisher({ site, app, title, allowsDraft, onpublished }, signal) {
-  const key = app ? `app ${app}` : `site ${site ?? ""}`;
-  const isLeftOut = app ? isVersionControl : isHidden;
+export function publisher({ site, app, isNewApp, title, allowsDraft, onpublished }, signal) {
+  const isProgram = !!(app || isNewApp);
+  const key = isProgram ? `app ${app ?? ""}` : `site ${site ?? ""}`;
+  const isLeftOut = isProgram ? isVersionControl : isHidden;
   const element = h("div", { class: "upload", tabindex: -1, ondragover, ondrop, ondragleave: () => element.classList.remove("over") });
   let isDraft = false;
   let frame = 0;
 
   const isBusy = () => [uploads.get(key)].some((upload) => upload && isRunning(upload));
   /** @param {Parameters<typeof run>[2]} read */
-  const start = (read) => run(key, { site, app, draft: isDraft, ask: !app, serverCode: "ask", checksPasswords: true }, read);
+  const start = (read) => run(key, { site, app, isNewApp, draft: isDraft, ask: !app, serverCode: "ask", checksPasswords: true }, read);
 
   /** @param {DragEvent} event */
   function ondragover(event) {
@@ -169,21 +220,41 @@ export function publisher({ site, app, title, allowsDraft, onpublished }, signal
     isDraft = /** @type {HTMLInputElement} */ (event.currentTarget).checked;
   }
 
-  const invitation = () => [
+  /** @param {import("./extensions.js").Proposal} proposal @param {Upload} upload */
+  function offer(proposal, { source, target }) {
+    /** @param {string} name */
+    function publish(name) {
+      if (!source) return;
+      run(`app ${name}`, { ...target, app: name, isNewApp: false, skipsOffer: true }, () => source);
+      if (isNewApp && !signal.aborted) navigate(href("apps", name));
+    }
+    return proposal({ publish, cancel: reset });
+  }
+
+  function invitationTexts() {
+    if (app) return programInvitation(findApp(latest("status"), app));
+    if (isNewApp) return ["Drop a new app here", "A folder, or a file such as server.js. Bramble proposes how to run it."];
+    return [title ?? "Drop your site here", "A folder, a zip, or a few changed files. Files that the Pis already have aren't sent again."];
+  }
+
+  const invitation = ([heading, text] = invitationTexts()) => [
     h("span", { class: "tile large accent" }, icon("upload")),
-    h("p", { class: "state-title" }, title ?? (app ? "Drop your program here" : "Drop your site here")),
-    h("p", { class: "quiet" }, app ? "A folder or an archive, with a program called run in it." : "A folder, a zip, or a few changed files. Files that the Pis already have aren't sent again."),
+    h("p", { class: "state-title" }, heading),
+    h("p", { class: "quiet" }, text),
     row(
       button("Choose a folder", { icon: "folder", kind: "primary", onclick: pick("folder") }),
-      button("Choose a zip", { icon: "file", onclick: pick("archive") }),
+      button(isProgram ? "Choose a file" : "Choose a zip", { icon: "file", onclick: pick("archive") }),
     ),
     allowsDraft && field("As a draft, to look at it first", { type: "checkbox", name: "draft", checked: isDraft, onchange: setDraft }),
     h("input", { type: "file", name: "folder", hidden: true, webkitdirectory: true, onchange }),
-    h("input", { type: "file", name: "archive", hidden: true, multiple: true, accept: [...archiveExtensions, ".html"].join(), onchange }),
+    h("input", { type: "file", name: "archive", hidden: true, multiple: true, accept: !isProgram && [...archiveExtensions, ".html"].join(), onchange }),
   ];
 
   /** @param {Upload} upload */
-  function failure({ error, source, target, sent }) {
+  function failure(upload) {
+    const { error, source, target, sent } = upload;
+    const remedy = app && programDrops()?.remedy(error, app);
+    if (remedy) return offer(remedy, upload);
     /** @param {Upload["target"]} choice */
     const answer = (choice) => void (source && run(key, { ...target, ...choice }, () => source, sent));
     const context = { name: source?.name ?? "", target, answer, cancel: reset };
@@ -211,9 +282,19 @@ export function publisher({ site, app, title, allowsDraft, onpublished }, signal
   const working = ({ source, progress, target, known }) => [
     h("p", { class: "state-title" }, source ? `Publishing “${source.name}”` : "Publishing"),
     steps(progress, releasesOf(latest("status"), target).find((release) => !known.has(identity(release)))),
+    app && progress.step === "copy" && programDrops()?.progress(latest("status"), app),
     // From the last step on, the nodes carry on by themselves.
     progress.step !== "copy" && button("Cancel", { onclick: reset }),
   ];
+
+  /** @param {Upload | undefined} upload @returns {[string, import("./ui/dom.js").Child]} */
+  function view(upload) {
+    if (!upload) return ["idle", invitation()];
+    const again = button("Publish again", { onclick: reset });
+    if (upload.report) return app ? appResult(upload, upload.report, again) : ["done", success(upload, upload.report, again)];
+    if (upload.proposal) return ["proposal", offer(upload.proposal, upload)];
+    return upload.error ? ["failed", failure(upload)] : ["working", working(upload)];
+  }
 
   /** @returns {void} */
   function render() {
@@ -221,13 +302,7 @@ export function publisher({ site, app, title, allowsDraft, onpublished }, signal
     const upload = uploads.get(key);
     if (upload && isOutdated(upload)) return reset();
     const hadFocus = element.contains(document.activeElement);
-    const [state, content] = !upload
-      ? ["idle", invitation()]
-      : upload.report
-        ? ["done", success(upload, upload.report, button("Publish again", { onclick: reset }))]
-        : upload.error
-          ? ["failed", failure(upload)]
-          : ["working", working(upload)];
+    const [state, content] = view(upload);
     element.dataset.state = state;
     update(element, h("div", { key: state }, content));
     if (hadFocus && !element.contains(document.activeElement)) element.focus({ preventScroll: true });
@@ -244,10 +319,17 @@ export function publisher({ site, app, title, allowsDraft, onpublished }, signal
     if (report) onpublished?.(report);
   }
 
+  function onstatus() {
+    const upload = uploads.get(key);
+    if (upload?.report) upload.statuses = (upload.statuses ?? 0) + 1;
+    // An app's empty box depends on its image.
+    if (upload || app) scheduleRender();
+  }
+
   if (uploads.get(key)?.report) uploads.delete(key);
   changes.addEventListener("change", scheduleRender, { signal });
   changes.addEventListener(key, onfinished, { signal });
-  subscribe("status", () => uploads.has(key) && scheduleRender(), signal);
+  subscribe("status", onstatus, signal);
   // This allows the drop. It also keeps the browser from leaving the page for a file that lands beside the box.
   for (const type of ["dragover", "drop"]) addEventListener(type, (event) => event.preventDefault(), { signal });
   signal.addEventListener("abort", () => isBusy() || uploads.delete(key));

@@ -1,4 +1,5 @@
 // The questions that the box asks before it publishes.
+import { servicePort } from "../app-state.js";
 import { button, field, form, format, h, icon, row } from "../ui/index.js";
 
 /** @typedef {import("./transfer.js").Target} Target */
@@ -13,6 +14,16 @@ const heading = (title, text, { draft }) => [
   h("p", { class: "state-title" }, title),
   h("p", { class: "quiet", role: "alert" }, text.replace(" Nothing is published yet.", ""), draft ? " This only makes a draft. Your live site stays as it is." : " Nothing is published yet."),
 ];
+
+/**
+ * The title and the text of an app's empty box.
+ * @param {import("../app-state.js").App | undefined} app
+ */
+export function programInvitation(app) {
+  if (!app?.image) return ["Drop your program here", "A folder or an archive, with a program called run in it. For Node.js, Python and others, Bramble proposes an image."];
+  if (app.image === "file" || servicePort(app)) return ["Drop an image here", "A file from docker save, or an OCI archive."];
+  return ["Drop your files here", `A folder or a file to run in ${app.image}. A ready-made image needs none.`];
+}
 
 /** @param {Target} target @param {string} page relative to the folder that was chosen before */
 const pathOf = (target, page) => (target.startPage ?? "").replace(/[^/]*$/, "") + page;

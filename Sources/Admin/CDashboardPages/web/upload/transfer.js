@@ -10,7 +10,8 @@ import { listZip, partOfZip } from "./zip.js";
 /** @typedef {import("./sources.js").Source} Source */
 /**
  * With `addTo`, the files go into that folder of the live site. With `ask`, the node refuses what looks like a part of it.
- * @typedef {{site?: string, app?: string, draft?: boolean, force?: boolean, ask?: boolean, addTo?: string, startPage?: string, skipsOffer?: boolean, checksPasswords?: boolean, serverCode?: "ask" | "omit" | "publish"}} Target
+ * With `isNewApp`, nothing is published: a feature proposes an app for the files.
+ * @typedef {{site?: string, app?: string, isNewApp?: boolean, draft?: boolean, force?: boolean, ask?: boolean, addTo?: string, startPage?: string, skipsOffer?: boolean, checksPasswords?: boolean, serverCode?: "ask" | "omit" | "publish"}} Target
  */
 /**
  * @typedef {object} Progress

@@ -20,8 +20,9 @@ export const originOf = (release) => (release?.commit && !release.draft ? commit
 /**
  * @param {string} label @param {Release[]} releases
  * @param {((release: Release) => import("../../ui/dom.js").Child) | false} actions @param {boolean} [isProgram] it's one packed file
+ * @param {boolean} [isLive] false while no Pi answers with the current release
  */
-export function releaseTable(label, releases, actions, isProgram) {
+export function releaseTable(label, releases, actions, isProgram, isLive = true) {
   const total = latest("status").cluster.members.length;
   /** @param {import("../../ui/dom.js").Child} first @param {import("../../ui/dom.js").Child} second */
   const lines = (first, second) => h("div", null, h("div", null, first), h("div", { class: "quiet small" }, second));
@@ -34,7 +35,7 @@ export function releaseTable(label, releases, actions, isProgram) {
         title: "Name",
         cell: (release) =>
           lines(
-            h("span", { class: "nowrap" }, h("strong", null, releaseName(release)), " ", release.current && badge("Live", "good")),
+            h("span", { class: "nowrap" }, h("strong", null, releaseName(release)), " ", release.current && (isLive ? badge("Live", "good") : badge("Current"))),
             release.number && h("code", null, release.release.slice(0, 8)),
           ),
       },
