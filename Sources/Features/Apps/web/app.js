@@ -1,6 +1,6 @@
 // An app's first tab: its copies, the rolling update, and its program's releases.
 import { api } from "../../api.js";
-import { currentFigures, isChanging, isNew, orDash, visibleErrors } from "../../app-state.js";
+import { currentFigures, isChanging, isNew, orDash, rolloutOf, servicePort, visibleErrors } from "../../app-state.js";
 import { featureAppCards } from "../../extensions.js";
 import { makeLiveButton, releaseName, releaseTable } from "../../pages/sites/releases.js";
 import { href } from "../../router.js";
@@ -34,7 +34,7 @@ function notices(app) {
     const foreign = copies.filter((copy) => !copy.release && copy.state !== "down");
     const kept = copies.some((copy) => copy.release) ? " The earlier one keeps running." : "";
     return foreign.length > 0
-      ? notice("bad", `${nameOf(app, id)} can't start, because another program listens on port ${app.port} on ${names(foreign)}. Stop it, and publish again.`)
+      ? notice("bad", `${nameOf(app, id)} can't start, because another program listens on ${app.image ? "its port" : `port ${app.port}`} on ${names(foreign)}. Stop it, and publish again.`)
       : notice("bad", `${nameOf(app, id)} doesn't answer on ${names(copies)}.${kept} `, log);
   });
   return [
@@ -131,6 +131,17 @@ function nextStep({ name }, signal) {
 }
 
 /**
+ * The next step for an app with an image and no release. A ready-made image has none: it starts by itself.
+ * @param {App} app
+ */
+function nextImageStep(app) {
+  const state = latest("status").images?.find((/** @type {{app: string}} */ image) => image.app === app.name)?.state;
+  if (state === "pulling" || state === "building") return;
+  const text = app.image === "file" ? "Next, drop the file with your image below." : state === "waiting" && !servicePort(app) && `Next, drop your folder below. It runs in the image ${app.image}.`;
+  return text && h("div", { role: "status", key: "step" }, notice("accent", text));
+}
+
+/**
  * Returns the function that makes the tab's content.
  * @param {string} name @param {AbortSignal} signal
  */
@@ -146,13 +157,14 @@ export function appView(name, signal) {
     const actions = (release) => release.release !== live?.release && makeLiveButton(release, { app: name });
     const remove = isAdmin && button("Remove the program", { icon: "trash", small: true, onclick: () => removeProgram(name) });
     const isEmpty = isAdmin && !app.release && app.copies.every((copy) => !copy.node || copy.state === "down");
-    step = isEmpty && (step || nextStep(app, signal));
+    step = isEmpty && !app.image && (step || nextStep(app, signal));
+    const imageStep = isEmpty && app.image && nextImageStep(app);
     const copies = card({ key: "copies", class: "app-copies" }, !isNew(app) && figures(currentFigures(app)), notices(app), copyTable(app, members));
     const featureCards = featureAppCards(latest("status"), name, true);
     return [
-      step,
-      isNew(app) ? [upload, featureCards, copies] : [copies, featureCards, upload],
-      app.releases && card({ key: "releases", title: "Releases", actions: remove }, releaseTable("Releases", app.releases, isAdmin && actions, true)),
+      step || imageStep,
+      isNew(app) ? (app.image && !imageStep ? [featureCards, upload, copies] : [upload, featureCards, copies]) : [copies, featureCards, upload],
+      app.releases && card({ key: "releases", title: "Releases", actions: remove }, releaseTable("Releases", app.releases, isAdmin && actions, true, !!live && rolloutOf(app, live.release).done > 0)),
       isAdmin && stateCard(name),
     ];
   };

@@ -1,13 +1,14 @@
 // Apps and services: the list, or one app with its tabs.
-import { currentFigures, stateBadge } from "../../app-state.js";
-import { featureAppCards, provided } from "../../extensions.js";
+import { currentFigures, findApp, servicePort, stateBadge } from "../../app-state.js";
+import { featureAppCards, programDrops, provided } from "../../extensions.js";
 import { editEntry } from "../../pages/settings/entries.js";
 import { entryForms } from "../../pages/settings/entry-forms.js";
 import { saveSettings } from "../../pages/settings/save.js";
 import { href, navigate } from "../../router.js";
 import { session } from "../../session.js";
 import { subscribe } from "../../stream.js";
-import { badge, button, card, emptyState, figures, format, grid, h, icon, loadingState, pageHeader, table, tabs, update } from "../../ui/index.js";
+import { badge, button, card, emptyState, figures, format, grid, h, icon, keep, loadingState, pageHeader, table, tabs, update } from "../../ui/index.js";
+import { publisher } from "../../upload.js";
 import { appView } from "./app.js";
 import { statistics } from "./statistics.js";
 
@@ -18,7 +19,14 @@ import { statistics } from "./statistics.js";
 const entry = { ...entryForms.app, onsaved: (name) => navigate(href("apps", name)) };
 
 /** @param {App} app */
-const places = (app) => `At ${format.list(app.places)}, port ${app.port}`;
+function places(app) {
+  const port = servicePort(app);
+  return port ? `The service on port ${port}` : `At ${format.list(app.places)}${app.image ? "" : `, port ${app.port}`}`;
+}
+
+async function addSample() {
+  if (await saveSettings({ edits: [{ path: "app.whoami", value: { path: "/whoami", image: "traefik/whoami" } }] })) navigate(href("apps", "whoami"));
+}
 
 /** @param {App} app */
 const appCard = (app) =>
@@ -51,31 +59,36 @@ const serviceCard = (services) =>
     }),
   );
 
-/** @param {Status} [status] */
-function overview(status) {
+/** @param {import("../../ui/dom.js").Child} upload @param {Status} [status] */
+function overview(upload, status) {
   const [apps, services] = [status?.apps ?? [], status?.services ?? []];
   const add = session.isAdmin && button("Add an app", { icon: "plus", onclick: () => editEntry(entry) });
   const addService = session.isAdmin && button("Add a service", { kind: "quiet", onclick: () => editEntry(entryForms.service) });
   const text = "An app is a program of yours, such as a guestbook. Bramble runs it on each Pi, and sends visitors to those that answer.";
+  const hasSample = session.isAdmin && !!programDrops();
+  const actions = add && [add, hasSample && button("Try a sample", { onclick: addSample })];
+  const sampleText = hasSample && " The sample is traefik/whoami, which your Pis download from Docker Hub.";
   return [
     pageHeader("Apps and services", { text: "Your own programs, behind the cluster's address.", actions: [apps.length > 0 && add, addService] }),
     !status && loadingState(),
-    status && apps.length === 0 && card({ key: "none" }, emptyState({ icon: "box", title: "No apps yet", text, actions: add })),
+    status && apps.length === 0 && card({ key: "none" }, emptyState({ icon: "box", title: "No apps yet", text: [text, sampleText], actions })),
     apps.length > 0 && h("div", { class: "apps", key: "apps" }, grid(apps.map(appCard))),
+    status && upload,
     services.length > 0 && serviceCard(services),
   ];
 }
 
-/** @param {string} name */
-async function removeApp(name) {
-  if (await saveSettings({ edits: [{ path: `app.${name}` }] }, { title: `Remove ${name}?`, submit: "Remove", danger: true })) navigate(href("apps"));
+/** @param {string} name @param {string} [port] of a service */
+async function removeApp(name, port) {
+  if (await saveSettings({ edits: [{ path: port ? `service.${port}` : `app.${name}` }] }, { title: `Remove ${name}?`, submit: "Remove", danger: true })) navigate(href("apps"));
 }
 
 /** @param {import("../../router.js").Page} page */
 export function show({ root, path: [name, tab], signal }) {
   if (!name) {
-    update(root, overview());
-    return subscribe("status", (status) => update(root, overview(status)), signal);
+    const upload = session.isAdmin && programDrops() && keep(publisher({ isNewApp: true }, signal));
+    update(root, overview(upload));
+    return subscribe("status", (status) => update(root, overview(upload, status)), signal);
   }
   const back = { href: href("apps"), label: "Apps" };
   const log = tab === "log" && session.isAdmin && provided("logViewer")({ app: name, signal }).element;
@@ -89,14 +102,16 @@ export function show({ root, path: [name, tab], signal }) {
 
   /** @param {Status} status */
   function render(status) {
-    /** @type {App | undefined} */
-    const app = status.apps?.find((/** @type {App} */ item) => item.name === name);
+    const app = findApp(status, name);
     if (!app) {
       const featureCards = featureAppCards(status, name, false);
       return update(root, pageHeader(name, { back }), card({}, emptyState({ icon: "search", title: "The settings have no such app" })), featureCards);
     }
     const limit = app.limit ? `. Each Pi sends a copy at most ${format.count(app.limit, "request")} at once` : "";
-    const actions = [stateBadge(app), session.isAdmin && button("Edit", { small: true, onclick: () => editEntry(entry, name) }), session.isAdmin && button("Remove the app", { small: true, icon: "trash", onclick: () => removeApp(name) })];
+    const port = servicePort(app);
+    const edit = button("Edit", { small: true, onclick: () => (port ? editEntry(entryForms.service, port) : editEntry(entry, name)) });
+    const remove = button(port ? "Remove the service" : "Remove the app", { small: true, icon: "trash", onclick: () => removeApp(name, port) });
+    const actions = [stateBadge(app), session.isAdmin && [edit, remove]];
     update(root, pageHeader(name, { back, text: places(app) + limit, actions }), tabs("Parts of the app", items), view(app, status.cluster.members));
   }
 
