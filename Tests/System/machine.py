@@ -7,6 +7,7 @@ the lab's, so the lab's watchdog ends it too, should its owner be killed.
 import contextlib
 import os
 import re
+import stat
 import subprocess
 
 from lab import Lab
@@ -67,6 +68,18 @@ class Machine(Node):
                 return int(children[0]) if file.read().strip() == "systemd" else None
         except (IndexError, OSError):
             return None
+
+    def allow_containers(self) -> None:
+        """Lets it mount image files and run containers in user namespaces, until it is killed.
+
+        Loop devices are shared with the host. Attach only autoclear ones, as `mount -o loop` does: they go with the machine.
+        """
+        os.mknod(self.path("/dev/loop-control"), stat.S_IFCHR | 0o600, os.makedev(10, 237))
+        for number in range(256):
+            os.mknod(self.path(f"/dev/loop{number}"), stat.S_IFBLK | 0o600, os.makedev(7, number))
+        # A user namespace may mount proc or sysfs only if a mount of it is fully visible. systemd-nspawn covers parts of its own.
+        self.run("sh", "-ec", "mkdir -m 700 /run/visible; for type in proc sysfs; do mount --mkdir -t $type $type /run/visible/$type; done",
+                 check=True)
 
     def kill(self) -> None:
         """Takes its power away."""
