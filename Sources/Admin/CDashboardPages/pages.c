@@ -178,6 +178,8 @@ static const dashboard_file files[] = {
 #embed "web/upload/progress.js"
     NEXT("upload/questions.js")
 #embed "web/upload/questions.js"
+    NEXT("upload/results.js")
+#embed "web/upload/results.js"
     NEXT("upload/send.js")
 #embed "web/upload/send.js"
     NEXT("upload/sha256.js")
