@@ -67,11 +67,12 @@ diagnose() {
   elif [ "$status" = 126 ] && text=$(clue '[^\s:]+(?=: Permission denied)' 60); then
     echo "$text isn't executable. Run \"git update-index --chmod=+x $text\" on your computer, and commit that."
   elif text=$(missing_program); then
+    [ -z "${IMAGE_ROOT:-}" ] || { echo "It needs the program $text, which the image doesn't have. Install it in the build command, or choose another image."; return; }
     case $text in
       hugo) echo "Hugo isn't installed on this Pi. $set_hugo the version on your computer, and Bramble downloads it." ;;
       */*) echo "It runs $text, which is missing or has Windows line ends." ;;
       go) echo "It needs the program go, which isn't installed on this Pi. For Hugo Modules, run \"hugo mod vendor\" on your computer, and commit _vendor. Or $elsewhere" ;;
-      *) echo "It needs the program $text, which isn't installed on this Pi. Do without it, or $elsewhere" ;;
+      *) echo "It needs the program $text, which isn't installed on this Pi. Set an image that has it, or $elsewhere" ;;
     esac
   elif text=$(clue '(Could not find gem|No module named|Cannot find (module|package)|JSBUILD.*Could not resolve) [\x22\x27]?\K[\w@][\w@./-]*'); then
     echo "It needs the package $text, which isn't on this Pi. Do without it, or $elsewhere"

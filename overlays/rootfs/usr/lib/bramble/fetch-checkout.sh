@@ -148,7 +148,7 @@ add_history() {
 # Prints the files from which a new source takes its defaults, the outer ones first. Of pages and folders, only the names matter.
 inspect() {
   local path limit names='(hugo|hugoblox|config|module|netlify|vercel|package|\.?mise|\.gitlab-ci|workflows/[^/]+)\.(toml|ya?ml|json)'
-  names+='|\.hvm|\.hugo[-_]version|\.tool-versions|build\.sh'
+  names+='|\.hvm|\.hugo[-_]version|\.tool-versions|build\.sh|Gemfile|\.nvmrc'
   # This downloads all files in one request. They are read from git, which follows no links.
   GIT_WORK_TREE=$tree GIT_INDEX_FILE=$work/index run git git read-tree --reset -u "$1" || return
   paths() {
@@ -156,8 +156,8 @@ inspect() {
       awk -F / '{ print NF, $0 }' | sort -n | head -n "$1" | cut -d ' ' -f 2-
   }
   [[ -z $folder || ! -d $tree/$folder ]] || printf 'file %s/\n' "$folder"
-  paths 200 'content|themes|layouts|archetypes|templates' -d "$1" | sed 's|.*|file &/|'
-  paths 200 'index\.html' "$1" | sed 's/^/file /'
+  paths 200 'content|themes|layouts|archetypes|templates|_posts|_layouts|_vendor|config' -d "$1" | sed 's|.*|file &/|'
+  paths 200 'index\.html|_config\.yml|go\.mod|package-lock\.json' "$1" | sed 's/^/file /'
   paths 40 "$names" "$1" | while IFS= read -r path; do
     if [ "$path" = netlify.toml ]; then limit=1M; else limit=64K; fi
     printf 'file %s\1%s\n' "$path" "$(git cat-file blob "$1:$path" | head -c $limit | tr '\n\0' '\1 ')"
