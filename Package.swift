@@ -58,8 +58,9 @@ let features: [Target] = [
     feature(
         "Telemetry", dependencies: ["Balancing", "VRRP"],
         pages: ["index.js", "chart.js", "list.js", "page.js", "traffic.js", "style.css"]),
+    feature("Containers", dependencies: ["Backups"], pages: ["index.js", "advice-rules.js", "card.js", "proposal.js"]),
     feature(
-        "Apps", dependencies: ["Backups", "ReverseProxy", "Balancing"],
+        "Apps", dependencies: ["Containers", "Backups", "ReverseProxy", "Balancing"],
         pages: ["index.js", "advice-rules.js", "app.js", "page.js", "statistics.js"]),
     feature(
         "Internet", dependencies: ["VRRP"],
@@ -91,7 +92,7 @@ let features: [Target] = [
         exclude: ["Logic"], pages: ["index.js", "advice-rules.js", "bundle.js", "page.js", "state.js"]),
     feature(
         "DeploySources", folder: "Sources",
-        dependencies: ["Deploying", "Backups", "HTTPCore", "Archives", "SiteRules", system],
+        dependencies: ["Containers", "Deploying", "Backups", "HTTPCore", "Archives", "SiteRules", system],
         exclude: ["Logic"], pages: ["index.js", "advice-rules.js", "cards.js", "dialogs.js", "style.css"]),
     feature(
         "Mirrors", dependencies: ["DeploySources", "BackupRestore"],
@@ -323,6 +324,10 @@ let tests: [Target] = [
         name: "AppsTests",
         dependencies: ["Apps", "CTestStartup", "FeatureKit", "Settings", "Releases", "Balancing", "Wire"],
         path: "Tests/Features/AppsTests", swiftSettings: standard),
+    .testTarget(
+        name: "ContainersTests",
+        dependencies: ["Containers", "CTestStartup", "ControlAPI", "Settings", "LinuxPlatform", "Releases"],
+        path: "Tests/Features/ContainersTests", swiftSettings: standard),
     .testTarget(
         name: "HooksTests",
         dependencies: [
@@ -563,7 +568,7 @@ let simulator: [Target] = [
 /// (`make fuzz`), and no other test is there; else they are tests that run the inputs which are kept.
 let isFuzzing = Context.environment["BRAMBLE_FUZZ"] != nil
 let decoders: [Target.Dependency] = [
-    "CTestStartup", "Alerts", "DeploySources", "Mirrors", "Tunnels", "SystemUpdates",
+    "CTestStartup", "Alerts", "Containers", "DeploySources", "Mirrors", "Tunnels", "SystemUpdates",
     "BackupRestore", "Telemetry", "Maintenance", "Backups", "Deploying", "Updates", "Cards", "Internet",
     "SiteCertificates", "Drill", "DNS",
     "SiteRules", "Certificates", "ClusterState", "ReverseProxy", "HTTPCore", "Outside", "HomeLink", "Homes",

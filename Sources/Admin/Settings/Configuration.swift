@@ -75,6 +75,8 @@ public struct Configuration: Hashable, Sendable {
         public var folder = ""
         /// The shell command that builds `folder`; empty for none.
         public var buildCommand = ""
+        /// The container image that the build runs in; empty for none.
+        public var image = ""
         /// The version of Hugo for the build; empty or `installed` for the node's own.
         public var hugoVersion = ""
         /// How long the build may take.

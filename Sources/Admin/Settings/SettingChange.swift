@@ -29,6 +29,7 @@ extension Configuration {
                 (old, new) = ("old secret", "new secret")
             } else if old == new,
                 setting.path == "sites" && hosts != newer.hosts || setting.path == "app" && apps != newer.apps
+                    || setting.path == "service" && services != newer.services
                     || setting.entries != nil && setting.differs(self, newer)
             {
                 (old, new) = ("old settings", "new settings")

@@ -6,8 +6,10 @@ internal import Releases
 internal import Wire
 
 extension JobContext: SitePublisher {
-    func importProgram(from descriptor: Int32, into release: inout SiteAssembler) throws(ProgramImportFailure) {
-        try ProgramImporter.read(descriptor, into: &release)
+    func importProgram(from descriptor: Int32, hasImage: Bool, into release: inout SiteAssembler)
+        throws(ProgramImportFailure)
+    {
+        try ProgramImporter.read(descriptor, hasImage: hasImage, into: &release)
     }
 
     func translator(for host: HostName?) -> any SiteTranslator { NetlifyImport(of: host, in: store, daemonState) }

@@ -109,7 +109,12 @@ struct ClusterPublisher: Sendable {
     ) -> PublishOutcome {
         if let name = options.site {
             guard let host = HostName(name) else { return .rejected(Self.invalidHostMessage) }
-            return publish(site, options, at: host, reportProgress: reportProgress)
+            guard let completer = daemonState.snapshot.jobs.first((any ProgramCompleter).self) else {
+                return publish(site, options, at: host, reportProgress: reportProgress)
+            }
+            return completer.complete(site, of: host, reportProgress: reportProgress) {
+                publish($0, options, at: host, reportProgress: reportProgress)
+            }
         }
         let manifest = site.manifest
         releaseManager.pin(manifest.id)

@@ -43,7 +43,7 @@ struct AppJob: AppSupervisor {
 
     func apply(_ configuration: Configuration) {
         monitor.apply(configuration)
-        deployer.setApps(configuration.apps)
+        deployer.setApps(configuration.programs)
         services.apply(configuration)
     }
 
@@ -52,7 +52,10 @@ struct AppJob: AppSupervisor {
     }
 
     func statuses(of node: NodeSnapshot, at now: Instant) -> [AppStatus] {
-        AppStatusBuilder.statuses(monitor.snapshot, of: node, homes: context.homes.linked, at: now)
+        let containers = context.node.view.configuration.programs.filter(\.container.isEnabled)
+        return AppStatusBuilder.statuses(
+            monitor.snapshot, of: node, homes: context.homes.linked,
+            images: Dictionary(containers.map { ($0.name, $0.container.image) }) { first, _ in first }, at: now)
     }
 
     func addStatus(_ view: NodeView, at now: Instant, to report: inout StatusReport) {

@@ -2,6 +2,7 @@ internal import Alerts
 internal import Apps
 internal import BackupRestore
 internal import Cards
+internal import Containers
 internal import DNS
 internal import DeploySources
 internal import Drill
@@ -24,6 +25,7 @@ package func registerFeatures() {
         HooksFeature.self,
         MDNSFeature.self,
         TelemetryFeature.self,
+        ContainersFeature.self,
         AppsFeature.self,
         InternetFeature.self,
         HomesFeature.self,

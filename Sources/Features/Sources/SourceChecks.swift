@@ -21,7 +21,7 @@ enum SourceChecks {
             needed.append(("ssh", "openssh-client"))
         }
         // A build is a shell command, so only the usual generators are recognized.
-        let programs = repositories.filter { HugoVersion($0.hugoVersion) == nil }
+        let programs = repositories.filter { HugoVersion($0.hugoVersion) == nil && $0.image.isEmpty }
             .compactMap { $0.buildCommand.split(separator: " ").first }
         for generator in ["hugo", "jekyll"] where programs.contains(generator[...]) {
             needed.append((generator, generator))

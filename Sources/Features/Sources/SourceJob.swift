@@ -1,5 +1,6 @@
 internal import Alerting
 internal import ClusterState
+internal import Containers
 internal import ControlAPI
 internal import Dashboard
 internal import FeatureKit
@@ -7,7 +8,7 @@ internal import Settings
 internal import Wire
 
 /// Follows each `[[source]]` on one node of one home, and handles `bramble source` on every node.
-final class SourceJob: Job {
+final class SourceJob: BuildImageUser {
     private let context: any FeatureContext
     private let sources: LatestValue<[SourceSettings]>
     private let signals = SourceSignals()
@@ -22,6 +23,8 @@ final class SourceJob: Job {
     var subscriptions: [SettingsSubscription] { [SettingsSubscription(to: \.sources) { self.sources.publish($0) }] }
 
     func isEnabled(in configuration: Configuration) -> Bool { !configuration.sources.isEmpty }
+
+    func buildImages(in configuration: Configuration) -> [String] { configuration.sources.map(\.image) }
 
     func stateKeys(in configuration: Configuration) -> [String] {
         configuration.sources.flatMap { source in StoredSource.Part.allCases.map { $0.key(of: source.name) } }

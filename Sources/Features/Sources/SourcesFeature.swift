@@ -1,5 +1,6 @@
 package import Alerting
 package import ArgumentParser
+internal import Containers
 package import ControlAPI
 internal import Deploying
 package import FeatureKit
@@ -16,6 +17,7 @@ package import Settings
 /// checkout to `bramble-build.socket`, which never sees a credential. Either way the result is a tar archive on a socket.
 package enum SourcesFeature: Feature {
     package static let name = "sources"
+    package static var dependencies: [any Feature.Type] { [ContainersFeature.self] }
     package static var settings: [SettingDefinition] { [SourceSettings.definition] }
     package static var conditions: [Condition.Code] { [.source] }
     package static var statusFields: [any AnyStatusField] { [StatusField.sources] }

@@ -105,7 +105,7 @@ enum GeneratedFiles {
     static var tablesByPage: [String: [String]] {
         [
             "configuration.md": [table], "web-server.md": [table(of: "protect"), table(of: "sites")],
-            "mirror.md": [table(of: "mirror")],
+            "mirror.md": [table(of: "mirror")], "images.md": [table(of: "registry")],
             "apps.md": [table(of: "app")], "databases.md": [table(of: "service")],
             "tunnels.md": [table(of: "tunnel")], "alerts.md": [table(of: "alert")],
             "sources.md": [table(of: "source")],

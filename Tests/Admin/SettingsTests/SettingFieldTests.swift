@@ -17,7 +17,8 @@ struct SettingFieldTests {
         "trusted_headers": "[\"X-Real-IP\"]", "chat": "\"@name\"", "hugo_version": "\"0.150.0\"",
         "name": "\"x\"", "site": "\"example.org\"", "app": "\"y\"", "previews": "[\"*\"]", "marker": "\"done\"",
         "webhook_secret": "\"0123456789abcdef\"", "bucket": "\"abc\"", "prefix": "\"x\"", "region": "\"x\"",
-        "endpoint": "\"https://example.org\"", "key_id": "\"x\"", "secret": "\"x\"",
+        "endpoint": "\"https://example.org\"", "key_id": "\"x\"", "secret": "\"x\"", "image": "\"node\"",
+        "command": "\"x\"", "build": "\"x\"", "volumes": "[\"/data\"]", "password": "\"x\"",
     ]
 
     private func parse(_ text: String) -> Configuration.LoadResult {
@@ -68,7 +69,12 @@ struct SettingFieldTests {
     func required() {
         for (_, header, fields) in sections {
             let advice = parse(header).problems.filter { $0.message == "is missing" }.compactMap(\.advice)
-            #expect(advice == fields.filter(\.isRequired).map { "Add it, such as \($0.key) = \($0.example ?? "")." })
+            // An app without an image needs its port.
+            #expect(
+                advice
+                    == fields.filter { $0.isRequired || header == "[[app]]" && $0.key == "port" }.map {
+                        "Add it, such as \($0.key) = \($0.example ?? "")."
+                    })
         }
     }
 
@@ -86,6 +92,17 @@ struct SettingFieldTests {
                 #expect(problem.value == (isHidden ? nil : invalid), "\(header) \(field.key)")
             }
         }
+    }
+
+    @Test("an app with an image gets a port of its own, and keeps the stated one inside")
+    func containerPorts() {
+        // These names have the same hash.
+        let text = """
+            app = [{ name = "an", path = "/a", image = "nginx", port = 80 }, { name = "c0", path = "/c", image = "nginx" }]
+            """
+        let apps = parse(text).partial?.apps ?? []
+        #expect(parse(text).problems.isEmpty && apps.map(\.container.port) == [80, nil])
+        #expect(apps.map(\.port) == [21117, 21118])
     }
 
     @Test("problems in one line come in a fixed order: invalid values, missing keys, unknown keys")

@@ -78,7 +78,8 @@ struct SettingsTableTests {
     func secrets() throws {
         #expect(
             all.filter(\.isSecret).map(\.path) == [
-                "cluster.key", "https.eab_hmac_key", "protect", "app", "tunnel", "dns.secret", "alert",
+                "cluster.key", "https.eab_hmac_key", "protect", "app", "service", "registry", "tunnel", "dns.secret",
+                "alert",
                 "alerts.heartbeat", "backup.secret", "source", "mirror",
             ])
         let secrets = [

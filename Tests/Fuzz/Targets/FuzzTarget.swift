@@ -35,7 +35,7 @@ struct FuzzTarget: Sendable, CustomStringConvertible {
         siteMessage, keptSite, siteReplication, exchange, sitePaths, redirects, headers, netlify,
         dnsMessage, xmlDocument, providerResponse, bucketResponse, encodedObject,
         appRequest, appAnswer, requestFraming, answerFraming, upstreamReports, appNotes, settingEdit,
-        connectorReports, tunnelInputs, pastedInput, uploadParts,
+        imageInputs, connectorReports, tunnelInputs, pastedInput, uploadParts,
         restoreInputs,
         gitAddress, fetchResponse, sourceDefaults,
         webhook, jobsMessage, bucketKeys,

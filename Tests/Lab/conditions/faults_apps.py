@@ -53,6 +53,16 @@ def a_published_app_fails_on_one_pi(scene: Scene) -> Steps:
     firewall(scene.victim)
 
 
+@Fault("image", "risk", "apps")
+def an_image_cannot_be_downloaded(scene: Scene) -> Steps:
+    start_published(scene)
+    yield
+    # These nodes have no service for downloads.
+    scene.configure("app.guestbook.image", '"python:3"')
+    yield
+    scene.configure("app.guestbook.image", '""')
+
+
 @Fault("app_rejected", "risk", "apps", delay=3)
 def an_app_does_not_start_with_its_new_env(scene: Scene) -> Steps:
     start_published(scene)

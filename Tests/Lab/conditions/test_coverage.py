@@ -38,7 +38,10 @@ def expected_cases(source: str) -> set[str]:
 def test_each_code_has_a_row_or_a_unit_test():
     files = [path for folder in UNIT_TESTS for path in Path(PROJECT, "Tests", folder).rglob("*.swift")]
     expected = {name for path in files for name in expected_cases(path.read_text())}
-    assert [code for code, name in CODES.items() if code not in WITH_ROW and name not in expected] == []
+    # Only a machine with systemd can run an image.
+    on_machines = re.findall(r'wait_for_condition\("(\w+)"', Path(PROJECT, "Tests/System/test_images.py").read_text())
+    tested = {*WITH_ROW, *on_machines}
+    assert [code for code, name in CODES.items() if code not in tested and name not in expected] == []
 
 
 def test_a_mention_is_no_unit_test():

@@ -179,6 +179,19 @@ def test_settings(mixed, has_cluster_settings):
     assert second.name in first.run_command("status", "--socket", second.socket_path).stdout
 
 
+def test_an_older_node_is_named_when_an_app_has_an_image(mixed, has_cluster_settings):
+    lab, first, second = mixed
+    if not has_cluster_settings or first.program != BRAMBLE:
+        pytest.skip("only a new node of a cluster with shared settings can set an image")
+    lab.start()
+    wait_shared(lab)
+    refused = command(first, "config", "set", "app.web", '{ path = "/web", image = "nginx" }')
+    assert refused.returncode == 1 and any(node.name in refused.stderr for node in lab.backups(first))
+    config(first, "set", "app.web", '{ path = "/web", image = "nginx", port = 8080 }')
+    wait_warning(first, "can't run the image of web")
+    assert lab.http("/web/", second.address).status == 503, "it must not serve the site in the app's place"
+
+
 def test_tokens(mixed):
     lab, first, second = mixed
     lab.start()

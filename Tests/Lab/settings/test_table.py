@@ -144,6 +144,9 @@ CLUSTER_CASES = {
     "git.hugo_version": Case(
         "0.150.0", effects.push_says("Hugo 0.150.0 is missing"), {"git.folder": "out", "git.build": "false"}
     ),
+    # The lab has no systemd to run an image: see System/test_image_programs.py.
+    "git.image": Case("ruby:3", effects.push_says("the image ruby:3"), {"git.folder": "out", "git.build": "false"}),
+    "registry": Case({"server": "ghcr.io"}, None, path="registry.github"),
     "git.time_limit": Case(
         "1s", effects.push_says("took longer"), {"git.folder": "out", "git.build": "sleep 2; false"}
     ),

@@ -21,6 +21,24 @@ package struct GetBuildURL: ControlOperation {
     package var permissions: [Permission] { [.group] }
 }
 
+/// Makes the image in `git.image` ready on this node for the build of a push. It may be downloaded first.
+package struct PrepareBuildImage: ControlOperation {
+    package struct Output: Codable, Hashable, Sendable {
+        /// The image's ID for the build service.
+        package let id: String
+        /// The socket of that service.
+        package let socket: String
+
+        package init(id: String, socket: String) { (self.id, self.socket) = (id, socket) }
+    }
+
+    package static let signature = Signature.flat("prepare-build-image", output: ["id", "socket"])
+
+    package init() {}
+
+    package var permissions: [Permission] { [.group] }
+}
+
 /// Returns a part of Hugo's archive for the build of a push. The archive may be downloaded first.
 package struct GetHugoChunk: ControlOperation {
     package struct Output: Codable, Hashable, Sendable {

@@ -1,6 +1,7 @@
 public import Archives
 internal import Glibc
-internal import LinuxPlatform
+public import LinuxPlatform
+internal import Publishing
 internal import Releases
 internal import Settings
 internal import SystemPackage
@@ -44,11 +45,38 @@ public struct ProgramFolder: Sendable {
         path = root
     }
 
-    /// Throws unless the folder has an executable called `run` that Linux can start.
-    public func validate(displayName name: String) throws(Failure) {
-        guard let status = try? Stat("\(path)/run"), status.type != .directory else {
+    /// Whether this is an unpacked container image, from `docker save` or in the OCI layout.
+    public var isImage: Bool {
+        [["oci-layout", "index.json"], ["manifest.json", "repositories"]].contains {
+            $0.allSatisfy { access("\(path)/\($0)", F_OK) == 0 }
+        }
+    }
+
+    /// The name of the packed folder in a release.
+    public var archiveName: String { isImage ? AppSite.imageArchiveName : AppSite.archiveName }
+
+    /// Throws unless the folder has an executable called `run` that Linux can start. An app with an image needs none.
+    /// - Parameter processor: The one that a compiled `run` must be for; nil for any.
+    public func validate(displayName name: String, hasImage: Bool = false, for processor: Processor? = .current)
+        throws(Failure)
+    {
+        if hasImage { return }
+        if isImage {
             throw Failure(
-                description: "\(name) has no program called run. Add one, such as a script that starts yours.")
+                description: "\(name) is a container image. Set image = \"file\" under [[app]], and publish it again.")
+        }
+        guard let status = try? Stat("\(path)/run"), status.type != .directory else {
+            let advice = recipe.flatMap {
+                $0.kind == .app ? $0.advice(for: "[[app]]") + " Then publish it again." : nil
+            }
+            throw Failure(
+                description: "\(name) has no program called run. "
+                    + (advice ?? "Add one, such as a script that starts yours."))
+        }
+        if let processor, let system = Self.system(ofExecutable: start(of: "run", count: 64), unless: processor) {
+            throw Failure(
+                description: "\(name)/run is compiled for \(system), but this node needs Linux on \(processor). "
+                    + "Compile it for that, and publish it again.")
         }
         guard access("\(path)/run", X_OK) == 0 else {
             throw Failure(description: "\(name)/run isn't executable. Run `chmod +x \(name)/run`.")
@@ -61,10 +89,39 @@ public struct ProgramFolder: Sendable {
         }
     }
 
+    /// What the top-level files suggest.
+    private var recipe: ProjectRecipe? {
+        var files: [String: String] = [:]
+        for name in Directory.names(in: path).sorted().prefix(1000) {
+            let isFolder = (try? Stat("\(path)/\(name)"))?.type == .directory
+            let text = ProjectRecipe.needsText(of: name) ? start(of: name, count: 64 << 10) : []
+            files[isFolder ? name + "/" : name] = String(decoding: text, as: UTF8.self)
+        }
+        return ProjectRecipe.recognize(files)
+    }
+
+    /// Returns the first bytes of a regular file. It follows no link, which could lead to the node's files.
+    private func start(of name: String, count: Int) -> [UInt8] {
+        let file = open("\(path)/\(name)", O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK)
+        guard file >= 0 else { return [] }
+        defer { close(file) }
+        var bytes = [UInt8](repeating: 0, count: count)
+        let length = read(file, &bytes, count)
+        return Array(bytes.prefix(max(0, length)))
+    }
+
+    /// Names what an executable is for; nil if that is `processor`, or unknown.
+    private static func system(ofExecutable header: [UInt8], unless processor: Processor) -> String? {
+        if header.starts(with: [0xCF, 0xFA, 0xED, 0xFE]) { return "macOS" }
+        if header.starts(with: [0x4D, 0x5A, 0x90, 0]) { return "Windows" }
+        return Processor(elfHeader: header).flatMap { $0 == processor ? nil : "Linux on \($0)" }
+    }
+
     /// The command that packs the folder. The same files give the same archive, and none of them stays setuid.
     public func packCommand(to archive: String) -> [String] {
         [
-            "/usr/bin/tar", "--create", "--gzip", "--sort=name", "--mtime=@0", "--owner=0", "--group=0",
+            "/usr/bin/tar", "--create", isImage ? "--no-auto-compress" : "--gzip", "--sort=name", "--mtime=@0",
+            "--owner=0", "--group=0",
             "--numeric-owner", "--mode=u+rwX,go+rX,a-s", "--format=gnu", "--exclude-vcs", "--no-unquote",
             "--file", archive, "--directory", path, ".",
         ]
@@ -91,7 +148,7 @@ public struct ProgramFolder: Sendable {
 extension AppStatus {
     /// The reason why no program can be published for this app: another app's program has its port. Nil if none has.
     public func portConflict(among apps: [AppStatus]) -> String? {
-        apps.first { $0.name != name && $0.port == port && $0.release != nil }.map {
+        apps.first { image == nil && $0.name != name && $0.port == port && $0.release != nil }.map {
             "the program of \($0.name) already uses port \(port), so nothing was published. "
                 + "Give \(name) another port under [[app]]."
         }

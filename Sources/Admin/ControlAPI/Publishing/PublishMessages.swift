@@ -60,6 +60,14 @@ public struct PublishProgress: Codable, Hashable, Sendable {
     /// The total number of files or nodes; nil while unknown.
     public var total: Int?
 
+    /// What else happens while the step is `reading`, such as the download of an image; nil for nothing.
+    public var activity: String?
+
+    /// Reports what else is needed before the nodes can receive the release.
+    public static func preparing(_ activity: String) -> PublishProgress {
+        PublishProgress(step: .reading, done: 1, activity: activity)
+    }
+
     /// Reports the number of files imported so far.
     public static func reading(files: Int) -> PublishProgress { PublishProgress(step: .reading, done: files) }
 
@@ -77,7 +85,7 @@ public struct PublishProgress: Codable, Hashable, Sendable {
     public var text: String {
         let expected = total ?? done
         return switch step {
-        case .reading: "Reading: \(HumanFormat.count(done, "file"))"
+        case .reading: activity ?? "Reading: \(HumanFormat.count(done, "file"))"
         case .staged: "Copied to \(done) of \(HumanFormat.count(expected, "node"))"
         case .live: "Live on \(done) of \(HumanFormat.count(expected, "node"))"
         }

@@ -70,6 +70,8 @@ public struct AppStatus: Codable, Hashable, Sendable {
     public var routes: [String]
     /// The port that the app listens on, on each node.
     public var port: UInt16
+    /// The container image in the settings; nil for none.
+    public var image: String?
     /// The upstreams sorted by node name, followed by the backup servers.
     public var upstreams: [Upstream]
     /// The ID prefix of the release that all nodes should run; nil if no program was published.
@@ -94,7 +96,7 @@ public struct AppStatus: Codable, Hashable, Sendable {
     }
 
     enum CodingKeys: String, CodingKey {
-        case name, port, release, releases, limit
+        case name, port, image, release, releases, limit
         case routes = "places"
         case upstreams = "copies"
         case unconfiguredNodes = "missing"

@@ -6,6 +6,7 @@ package import Releases
 /// The files of an app's program on this node, which also tell systemd (`bramble-apps.service`) what to run.
 ///
 ///     apps/guestbook/bb57e046…/    an unpacked release
+///     apps/guestbook/bb57e046…/program/    the same for a container; empty if it only runs its image
 ///     apps/guestbook/current       symlink to the release to run
 ///     apps/guestbook/proven        symlink to the last known good release
 ///     apps/guestbook.env           the environment, owner-only; the app runs as long as this file exists
@@ -94,13 +95,14 @@ package struct ProgramDirectory: Sendable {
         do throws(StoreError) { manifest = try store.manifest(release) } catch {
             throw Failure(description: "\(error)")
         }
-        let files = archives.compactMap { name in manifest.files.first { $0.path == name } }
-        guard let archive = files.first.map({ store.filePath(of: $0.object) }) else {
+        let (archive, subfolder) = Self.program(in: manifest, archives: archives)
+        guard archive != nil || !subfolder.isEmpty else {
             throw Failure(description: "release \(release.short) has no program for this node", isReleaseAtFault: true)
         }
         do throws(Failure) {
-            try extract(archive, to: staging)
-            guard access("\(staging)/run", X_OK) == 0 else {
+            try makeDirectory(staging + subfolder)
+            if let archive { try extract(store.filePath(of: archive), to: staging + subfolder) }
+            guard !subfolder.isEmpty || access("\(staging)/run", X_OK) == 0 else {
                 throw Failure(description: "it has no executable file called run", isReleaseAtFault: true)
             }
             // Sync before the rename, so that a power cut cannot leave a partial release.
@@ -112,11 +114,24 @@ package struct ProgramDirectory: Sendable {
         try Self.attempt { () throws(SystemError) in try AtomicFile.move(staging, to: destination) }
     }
 
+    /// Returns a release's archive, and the subfolder that it is extracted to. Only a container has one.
+    private static func program(in manifest: Manifest, archives: [String]) -> (archive: ObjectID?, subfolder: String) {
+        guard manifest.files[AppSite.containerName] == nil else {
+            return (manifest.files[AppSite.containerProgramName]?.object, "/program")
+        }
+        return (archives.lazy.compactMap { manifest.files[$0]?.object }.first, "")
+    }
+
+    /// Whether the unpacked release of a container has an executable called `run`.
+    package func containerHasRun(_ release: ReleaseID) -> Bool {
+        access("\(appDirectory)/\(release)/program/run", X_OK) == 0
+    }
+
     /// Repairs the last known good release, and has systemd restart it if it was damaged. Returns whether it was.
     package func repair() throws(Failure) -> Bool {
         guard let release = lastKnownGood else { return false }
         var wasDamaged = try repairFiles(of: release, archives: [AppSite.archiveName])
-        if access("\(appDirectory)/current/run", F_OK) != 0 {
+        if ["run", "program"].allSatisfy({ access("\(appDirectory)/current/\($0)", F_OK) != 0 }) {
             try updateSymlink("current", to: release)
             wasDamaged = true
         }
@@ -126,15 +141,16 @@ package struct ProgramDirectory: Sendable {
 
     /// Extracts an intact archive again if the unpacked files differ from it. Returns whether they did.
     private func repairFiles(of release: ReleaseID, archives: [String]) throws(Failure) -> Bool {
-        let (folder, files) = ("\(appDirectory)/\(release)", (try? store.manifest(release))?.files)
-        guard let archive = archives.compactMap({ name in files?.first { $0.path == name } }).first?.object else {
-            return false
-        }
+        guard let manifest = try? store.manifest(release),
+            case (let archive?, let subfolder) = Self.program(in: manifest, archives: archives)
+        else { return false }
+        let folder = "\(appDirectory)/\(release)\(subfolder)"
         // Times and owners always differ.
         let compare = #"tar --compare -C "$0" -f "$1" 2>&1 | grep -qE ': (Size|Contents|Symlink) differ|: Cannot '"#
         guard (try? run("/bin/sh", "-c", compare, folder, store.filePath(of: archive))) != nil,
             (try? store.verify(archive) { _ in true }) == .valid
         else { return false }
+        try makeDirectory("\(appDirectory)/\(release)")
         try makeDirectory(folder)
         try extract(store.filePath(of: archive), to: folder)
         return true

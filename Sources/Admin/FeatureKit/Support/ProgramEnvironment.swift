@@ -10,8 +10,19 @@ package struct ProgramEnvironment: Hashable, Sendable {
     private let appLines: String
 
     package init(_ app: Configuration.App) {
-        ownLines = "PORT=\(app.port)\nAPP=\(app.name)\n" + (app.memoryLimit.map { "MEMORY=\($0)\n" } ?? "")
+        // An app that has just got an image still runs its old program.
+        ownLines = Self.ownLines(of: app, port: app.container.port ?? app.port)
         appLines = app.environment.sorted { $0.key < $1.key }.map { "\($0)=\(Self.quoted($1))\n" }.joined()
+    }
+
+    /// Creates the environment of a container. `settings` is one line of JSON for `containers/run`. It is a comment to
+    /// systemd, which reads the file after a return to an older version.
+    package init(_ app: Configuration.App, image: ObjectID, settings: String) {
+        (ownLines, appLines) = (Self.ownLines(of: app, port: app.port) + "IMAGE=\(image)\n", "#\(settings)\n")
+    }
+
+    private static func ownLines(of app: Configuration.App, port: UInt16) -> String {
+        "PORT=\(port)\nAPP=\(app.name)\n" + (app.memoryLimit.map { "MEMORY=\($0)\n" } ?? "")
     }
 
     /// Parses the result of ``fileText(for:)``.

@@ -28,7 +28,16 @@ public struct SiteBuildClient: Sendable {
     /// On return, standard input has been replaced by a tar archive of the built site.
     /// - Parameter host: The site's host; empty for the main site.
     public func run(for host: String, controlPath: String) throws(Failure) {
-        let preamble = try preamble(for: host, controlPath: controlPath)
+        var (preamble, socketPath) = (try preamble(for: host, controlPath: controlPath), socketPath)
+        if !settings.image.isEmpty {
+            Output.writeDiagnostic("bramble: Getting the image \(settings.image) ready. The first time takes a while.")
+            do {
+                let image = try ControlClient(path: controlPath, timeout: .seconds(7200)).send(PrepareBuildImage())
+                (preamble, socketPath) = (Array("\(image.id)\0git.push\0".utf8) + preamble, image.socket)
+            } catch {
+                throw Failure(description: "\(error) \(PublishErrorMessage.nothingPublished)")
+            }
+        }
         let isBuilt: Bool
         do throws(SystemError) {
             let service = try HelperConnection(path: socketPath)

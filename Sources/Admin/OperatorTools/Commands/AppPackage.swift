@@ -1,7 +1,6 @@
 public import ControlAPI
 internal import Glibc
 internal import LinuxPlatform
-internal import Publishing
 internal import Settings
 internal import Subprocess
 internal import SystemPackage
@@ -26,20 +25,21 @@ public struct AppPackage: Sendable {
     ///
     /// The output is reproducible: the same files give the same package. `archiveName` is for a package that has
     /// an archive for each processor. `killsTarOnExit` needs capset(2), which the daemon's sandbox forbids.
-    public func pack(_ source: String, as archiveName: String? = nil, killsTarOnExit: Bool = true) async throws(Failure)
-    {
+    public func pack(
+        _ source: String, as archiveName: String? = nil, hasImage: Bool = false, killsTarOnExit: Bool = true
+    ) async throws(Failure) {
         let name = source == "-" ? "the archive" : TerminalText.escape(source)
         // Child processes start in /, so the path must be absolute.
         let program =
             source != "-" && Self.isDirectory(source)
             ? ProgramFolder(path: RealPath.resolve(source)) : try unpack(source, displayName: name)
-        try program.validate(displayName: name)
+        try program.validate(displayName: name, hasImage: hasImage, for: archiveName == nil ? .current : nil)
         do throws(SystemError) {
             // setpriv makes the kernel kill tar when the thread that spawned it exits. That is swift-subprocess's worker
             // thread, which lives as long as this process.
             let (status, output) = try await ExternalProgram.run(
                 (killsTarOnExit ? ["/usr/bin/setpriv", "--pdeathsig", "KILL", "--"] : [])
-                    + program.packCommand(to: "\(folder)/\(archiveName ?? AppSite.archiveName)"),
+                    + program.packCommand(to: "\(folder)/\(archiveName ?? program.archiveName)"),
                 environment: ["LC_ALL": "C.UTF-8", "PATH": "/usr/bin:/bin"])
             try status.requireSuccess(of: "/usr/bin/tar", output: output)
         } catch {

@@ -5,7 +5,8 @@ enum DocumentMerge {
 
     /// For each repeated section: the field that identifies an entry, and the empty value of each secret one.
     private static let repeated: [String: (identity: String, secrets: Table)] = [
-        "app": ("name", ["env": .table([:])]), "service": ("port", [:]), "protect": ("path", ["users": .table([:])]),
+        "app": ("name", ["env": .table([:])]), "service": ("port", ["env": .table([:])]),
+        "protect": ("path", ["users": .table([:])]),
     ].merging(EntryKind.features.map { ($0.rawValue, ("name", emptySecrets(of: $0))) }) { builtIn, _ in builtIn }
 
     private static func emptySecrets(of kind: EntryKind) -> Table {

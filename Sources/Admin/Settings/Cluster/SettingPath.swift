@@ -117,7 +117,9 @@ enum SettingPath {
         }
         let rest = Array(words.dropFirst(nameLength))
         guard let name = rest.first else { return .entry(kind, key) }
-        if kind == .app, name == "env", rest.count == 2 { return .variable(key, name: rest[1].trimmed) }
+        if [.app, .service].contains(kind), name == "env", rest.count == 2 {
+            return .variable(key, name: rest[1].trimmed)
+        }
         if rest.count == 1, let field = kind.fields.first(where: { $0.key == name }) { return .field(kind, key, field) }
         throw SettingProblem(advice(forField: name, of: kind, key))
     }

@@ -135,14 +135,16 @@ extension SettingsEditor {
             guard let elements = root[section]?.elements else { return }
             root[section] = .array(
                 elements.map { element in
-                    guard var table = element.fields, let name = table[identity]?.text else { return element }
+                    guard var table = element.fields, let node = table[identity] else { return element }
+                    let name = node.text ?? node.line
                     table[field] = SecretMask.restoring(table[field], from: current(name))
                     return .table(table)
                 })
         }
-        for kind in EntryKind.allCases where kind.identityField == "name" {
+        for kind in EntryKind.allCases {
+            guard let identity = kind.identityField else { continue }
             for field in kind.fields where field.isSecret {
-                restore(field.key, in: kind.rawValue, identifiedBy: "name") { name in
+                restore(field.key, in: kind.rawValue, identifiedBy: identity) { name in
                     kind.key(named: name).flatMap { $0.known(values[$0]) }?.fields?[field.key]
                 }
             }

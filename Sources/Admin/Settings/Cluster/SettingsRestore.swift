@@ -145,7 +145,8 @@ public struct SettingsRestore: Sendable {
         switch key.kind {
         case .plain(let definition): return definition.isSecret && new != .string("")
         case .entry(let kind):
-            return kind != .app && kind.fields.contains { $0.isSecret && old.fields?[$0.key] != new.fields?[$0.key] }
+            return ![.app, .service].contains(kind)
+                && kind.fields.contains { $0.isSecret && old.fields?[$0.key] != new.fields?[$0.key] }
         case .protection, .foreign: return false
         }
     }

@@ -46,8 +46,22 @@ extension SectionField<Configuration.App> {
                 "routes", \.routes, .list(Element.parseRoute),
                 help: "the app gets these paths of single hosts: `[\"shop.example.org/api\"]`"),
             Self(
-                "port", \.port, .port, isRequired: true, example: "8000",
+                "port", \.statedPort, .optional(.port), defaultDescription: "the image's. Required without one",
+                example: "8000",
                 help: "the port that it listens on, the same on every node. Listening on `127.0.0.1` is enough"),
+            Self(
+                "image", \.container.image, .string(Configuration.Container.parseImage),
+                help: "the [container image](images.md) that it runs in: `\"node:22\"`, or `\"file\"` if you publish "
+                    + "the image as a file"),
+            Self(
+                "command", \.container.command, .string(Configuration.Container.parseCommand),
+                help: "what to run in the image, instead of its own command: `\"node server.js\"`"),
+            Self(
+                "build", \.container.buildCommand, .string(Configuration.Container.parseCommand),
+                help: "what to run once in the image when you publish a folder: `\"npm ci\"`"),
+            Self(
+                "volumes", \.container.volumes, .list(Configuration.Container.parseVolume),
+                help: "folders of the container that are kept, besides the image's own volumes: `[\"/data\"]`"),
             Self(
                 "check", \.healthCheckPath, .string(Element.parseHealthCheckPath),
                 help: "a path that each node requests from its copy once a second. Any status below 400 within two "
@@ -107,5 +121,21 @@ extension SectionField<Configuration.Service> {
             defaultDescription: "the port accepts connections", example: "\"http://:8008/primary\"",
             help: "a URL without a host. Each Pi asks itself, about three times a second. A Pi gets connections only "
                 + "while its check returns 200"),
+        Self(
+            "image", \.container.image, .string(Configuration.Container.parseImage),
+            help: "the [container image](images.md#services) in which Bramble runs it on each Pi: `\"mongo:8\"`"),
+        Self(
+            "command", \.container.command, .string(Configuration.Container.parseCommand),
+            help: "what to run in the image, instead of its own command"),
+        Self(
+            "volumes", \.container.volumes, .list(Configuration.Container.parseVolume),
+            help: "folders of the container that are kept, besides the image's own volumes"),
+        Self(
+            "env", \.environment,
+            .value(.table, Configuration.App.parseEnvironment) { TOMLNode.table($0.mapValues(TOMLNode.string)).line },
+            isSecret: true, help: "the container's environment variables, as for an app. The values are secret"),
+        Self(
+            "memory", \.memoryLimit, .optional(.size(8 << 20...64 << 30)), defaultDescription: "40 % of the Pi's",
+            help: "the most memory for the container"),
     ]
 }

@@ -33,7 +33,7 @@ extension SettingDefinition {
         Self(
             "git.branch", \.git.branch, .string(Configuration.Git.parseBranch), [.reloadable],
             defaultDescription: "`main`, or `master` if there's no `main`",
-            help: "the branch that's published when you [push it](publish.md#with-git-push). Changes to these five "
+            help: "the branch that's published when you [push it](publish.md#with-git-push). Changes to these six "
                 + "settings apply to the next push",
             comment: "For a site that you push with git. The branch to publish, such as \"live\". Default: main, or "
                 + "master if there's no main."),
@@ -46,8 +46,13 @@ extension SettingDefinition {
         Self(
             "git.build", \.git.buildCommand, .string(Configuration.Git.parseCommand), [.reloadable],
             help: "the command that [builds your site](publish.md#build-it-on-the-pi) when you push: `\"hugo\"`",
-            comment: "The command that builds the website first, such as \"hugo\". It must be installed on the Pi "
-                + "that you push to, and folder\nmust be the one that it makes. After time_limit it's stopped."),
+            comment: "The command that builds the website first, such as \"hugo\". It must be on the Pi that you "
+                + "push to, or in the image,\nand folder must be the one that it makes. After time_limit it's stopped."),
+        Self(
+            "git.image", \.git.image, .string(Configuration.Container.parseImage), [.reloadable],
+            defaultDescription: "the Pi's own programs",
+            help: "the [container image](images.md#builds) in which that command runs: `\"ruby:3.4\"`",
+            comment: "The container image in which that command runs, such as \"ruby:3.4\". Default: none."),
         Self(
             "git.time_limit", \.git.buildTimeout, .duration(from: .seconds(1), to: .seconds(3600)), [.reloadable],
             example: "\"10min\"",
@@ -79,7 +84,8 @@ extension SettingDefinition {
             comment: "A program of yours that runs on every node and listens on this port. Visitors open it at the "
                 + "path. For more apps, write these\nlines again.\n"),
         Self(
-            "service", .sections("[[service]]", SectionField.service, defaults: Configuration.Service()), [.reloadable],
+            "service", .sections("[[service]]", SectionField.service, defaults: Configuration.Service()),
+            [.secret, .reloadable],
             read: { $0.readServices(&$1) }, format: { TOMLNode.list($0.services) }, copy: { $0.services = $1.services },
             help: "[a database or another TCP service](databases.md) at the floating address",
             comment: "A database, or another TCP service that only some nodes have: the floating address leads to the "

@@ -15,6 +15,8 @@ extension Configuration {
         public var routes: [HostPath] = []
         /// The port that the app listens on, on each node that runs it.
         public var port: UInt16 = 0
+        /// The image that it runs in, if any. Bramble then chooses `port`.
+        public var container = Container()
         /// The path of the HTTP health check; empty to check only that the port accepts connections.
         public var healthCheckPath = ""
         /// The `Host` header of the HTTP health check; nil to try the hosts that clients use.
@@ -49,6 +51,12 @@ extension Configuration {
 
         /// `routes` plus a root route for each of `hosts`.
         public var allRoutes: [HostPath] { hosts.map { HostPath(host: $0, path: "/") } + routes }
+
+        /// The value of the key `port`, which is the port inside the container if there is one.
+        var statedPort: UInt16? {
+            get { container.isEnabled ? container.port : port == 0 ? nil : port }
+            set { (port, container.port) = (newValue ?? 0, newValue) }
+        }
     }
 
     /// Reads each `[[app]]`.
@@ -69,17 +77,22 @@ extension Configuration {
                 "there are \(apps.count) apps, but the limit is \(UpstreamReport.maxPerMessage)")
             reader.report("app[\(UpstreamReport.maxPerMessage)]", nil, problem)
         }
+        Container.assignPorts(to: &apps, avoiding: [http.port, https.port, cluster.port, cluster.port &+ 1])
         self.apps = apps
     }
 
     private func reportMissingOrInvalidSettings(in app: App, _ section: String, _ reader: inout SettingReader) {
+        if !reader.hasKey(section, "port"), !app.container.isEnabled, !reader.hasErrors(in: "\(section).image") {
+            reader.report("\(section).port", nil, SettingProblem("is missing", advice: "Add it, such as port = 8000."))
+        }
+        app.container.validate(memory: app.memoryLimit, in: section, &reader)
         if !reader.hasKey(section, "path"), !reader.hasKey(section, "names"), !reader.hasKey(section, "routes") {
             let problem = SettingProblem(
                 "is missing. Visitors need a path or a host name to open the app",
                 advice: "Add path = \"/guestbook\", or names = [\"book.example.org\"].")
             reader.report("\(section).path", nil, problem)
         }
-        if [http.port, https.port, cluster.port, cluster.port &+ 1].contains(app.port), reader.hasKey(section, "port") {
+        if [http.port, https.port, cluster.port, cluster.port &+ 1].contains(app.port), !app.container.isEnabled {
             let problem = SettingProblem(
                 "is Bramble's own port, so each request would go round in circles",
                 advice: "Use the port at which your program listens.")
@@ -126,7 +139,8 @@ extension Configuration.App: CustomStringConvertible {
         let timeouts = [connectTimeout, responseTimeout, idleTimeout].map(DurationFormat.format).joined(separator: "/")
         let locations = [path].filter { !$0.isEmpty } + hosts.map(\.description) + routes.map(\.description)
         let check = "\(healthCheckHost?.description ?? "")\(healthCheckPath)"
-        return "\(name): \(locations.joined(separator: ", ")) at port \(port), \(balancingPolicy.rawValue), \(timeouts)"
+        let place = locations.joined(separator: ", ") + (statedPort.map { " at port \($0)" } ?? "")
+        return "\(name): \(place)\(container), \(balancingPolicy.rawValue), \(timeouts)"
             + (check.isEmpty ? "" : ", check \(check)") + (stripsPrefix ? ", strip" : "")
             + (maxConcurrentRequests.map { ", limit \($0), queue \(DurationFormat.format(queueTimeout))" } ?? "")
             + (memoryLimit.map { ", memory \(SizeFormat.format($0))" } ?? "")

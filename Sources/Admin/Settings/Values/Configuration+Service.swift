@@ -14,8 +14,25 @@ extension Configuration {
         /// The path of the HTTP health check.
         public var checkPath = ""
 
+        /// The image that Bramble runs it in, if any.
+        public var container = Container()
+        /// The container's environment variables. The values are secret.
+        public var environment: [String: String] = [:]
+        /// The container's memory limit, in bytes; nil for the default share.
+        public var memoryLimit: Int?
+
         /// Creates a service with default settings.
         public init() {}
+
+        /// The app as which Bramble runs the service; nil without an image.
+        public var program: App? {
+            guard container.isEnabled else { return nil }
+            var app = App()
+            (app.name, app.port, app.container) = ("service-\(port)", targetPort, container)
+            (app.container.port, app.container.isService) = (targetPort, true)
+            (app.environment, app.memoryLimit) = (environment, memoryLimit)
+            return app
+        }
     }
 
     /// Reads each `[[service]]`.
@@ -42,6 +59,12 @@ extension Configuration {
             reader.report("service[\(ShareAnnouncement.maxServices)]", nil, problem)
         }
         self.services = services
+        if programs.count > UpstreamReport.maxPerMessage, apps.count <= UpstreamReport.maxPerMessage {
+            let problem = SettingProblem(
+                "there are \(programs.count) apps and services with an image, but the limit is \(UpstreamReport.maxPerMessage)"
+            )
+            reader.report("service[\(services.count - 1)]", nil, problem)
+        }
     }
 
     private func validateService(
@@ -51,6 +74,22 @@ extension Configuration {
         if [http.port, https.port, cluster.port, cluster.port &+ 1].contains(service.port) {
             let problem = SettingProblem("is Bramble's own port", advice: "Use another port for the service.")
             reader.report("\(section).port", .integer(Int64(service.port)), problem)
+        }
+        service.container.validate(memory: service.memoryLimit, in: section, &reader)
+        if let program = service.program {
+            if let other = (apps + others.compactMap(\.program)).first(where: {
+                $0.name == program.name || $0.port == program.port
+            }) {
+                let problem = SettingProblem(
+                    "can't run beside \(other.name), which has its name or its port", advice: "Change one of them.")
+                reader.report("\(section).image", nil, problem)
+            }
+            if ![0, service.targetPort].contains(service.checkPort) {
+                let problem = SettingProblem(
+                    "can't reach the container, of which only port \(service.targetPort) is open",
+                    advice: "Use that port, or leave check out.")
+                reader.report("\(section).check", nil, problem)
+            }
         }
         if others.contains(where: { $0.port == service.port }) {
             let problem = SettingProblem(
@@ -64,7 +103,8 @@ extension Configuration.Service: CustomStringConvertible {
     /// A one-line summary of the service's settings.
     public var description: String {
         "port \(port)" + (targetPort == port ? "" : " to \(targetPort)")
-            + (Self.url(of: healthCheck).map { ", check \($0)" } ?? "")
+            + (Self.url(of: healthCheck).map { ", check \($0)" } ?? "") + "\(container)"
+            + (memoryLimit.map { ", memory \(SizeFormat.format($0))" } ?? "")
     }
 
     /// The two properties that the key `check` sets.

@@ -7,6 +7,7 @@ public enum AppSite {
     private static let hostSuffix = ".bramble-app"
     private static let tunnelSuffix = ".tunnel"
     private static let hugoSuffix = ".hugo"
+    private static let imageSuffix = ".image"
 
     /// Returns the pseudo host that stores an app's program; nil if the app's name gives no valid host name.
     public static func host(of app: String) -> HostName? { HostName(app + hostSuffix) }
@@ -19,6 +20,14 @@ public enum AppSite {
 
     /// The name of the only file in an app's release: an archive of the program's folder.
     public static let archiveName = "app.tar.gz"
+
+    /// The file that describes the image in the release of a container. `archiveName` is then only for older
+    /// versions.
+    public static let containerName = "container.json"
+    /// The archive of the folder that a container runs.
+    public static let containerProgramName = "program.tar.gz"
+    /// The only file of a published `docker save` archive, before it becomes the release of a container.
+    public static let imageArchiveName = "image.tar"
 
     /// Returns the pseudo host that stores a tunnel's program. No app has a dot in its name, so older versions
     /// replicate the program, but neither run nor serve it.
@@ -37,6 +46,12 @@ public enum AppSite {
         app(of: host).flatMap { $0.hasSuffix(hugoSuffix) ? String($0.dropLast(hugoSuffix.count)) : nil }
     }
 
+    /// Returns the pseudo host that stores an image for builds. `key` stands for its reference.
+    public static func host(ofBuildImage key: String) -> HostName? { host(of: key + imageSuffix) }
+
+    /// Whether a pseudo host stores an image for builds.
+    public static func isBuildImage(_ host: HostName) -> Bool { app(of: host)?.hasSuffix(imageSuffix) == true }
+
     /// The pseudo host that carries the apps' state of a restore to the nodes.
     public static let restoredState = host(of: "state.restored")
 
@@ -46,6 +61,7 @@ public enum AppSite {
     /// Returns a site's name for messages: the host name, or what a pseudo host stands for.
     public static func displayName(_ host: HostName) -> String {
         if host == restoredState { return "the apps' restored state" }
+        if isBuildImage(host) { return "an image for builds" }
         if let version = hugo(of: host) { return "Hugo \(version)" }
         return tunnel(of: host).map { "the program of the tunnel \($0)" } ?? app(of: host).map { "the app \($0)" }
             ?? "\(host)"

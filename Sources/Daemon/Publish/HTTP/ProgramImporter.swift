@@ -3,7 +3,6 @@ internal import ControlAPI
 internal import FeatureKit
 internal import Glibc
 internal import LinuxPlatform
-internal import Publishing
 internal import Releases
 internal import WebServer
 
@@ -16,7 +15,8 @@ enum ProgramImporter {
     private static let diskShares: UInt64 = 5
 
     /// Reads the archive from `descriptor`, and adds the packed program to `release`. Blocks.
-    static func read(_ descriptor: Int32, into release: inout SiteAssembler) throws(Failure) {
+    /// - Parameter hasImage: Whether the app runs in a container image.
+    static func read(_ descriptor: Int32, hasImage: Bool, into release: inout SiteAssembler) throws(Failure) {
         let scratch: TemporaryFolder
         do throws(SystemError) { scratch = try TemporaryFolder(forProcess: "bramble-upload") } catch {
             throw failure(error)
@@ -27,11 +27,11 @@ enum ProgramImporter {
         do throws(ProgramFolder.Failure) {
             program = try ProgramFolder(
                 unpacking: descriptor, in: scratch.path, limit: min(room, ArchiveExtractor.maxBytes))
-            try program.validate(displayName: "the upload")
+            try program.validate(displayName: "the upload", hasImage: hasImage)
         } catch {
             throw .rejected(UploadResponse(.unprocessable, UploadErrorResponses.message(error.description)))
         }
-        let path = scratch.filePath(AppSite.archiveName)
+        let path = scratch.filePath(program.archiveName)
         do throws(SystemError) { try ChildProcess.run(program.packCommand(to: path)) } catch { throw failure(error) }
         let archive = open(path, O_RDONLY | O_CLOEXEC)
         defer { if archive >= 0 { close(archive) } }
@@ -41,7 +41,7 @@ enum ProgramImporter {
                 let count = Glibc.read(archive, buffer.baseAddress, buffer.count)
                 return count < 0 ? nil : count
             }
-            if let stored { try release.add(stored, at: AppSite.archiveName) }
+            if let stored { try release.add(stored, at: program.archiveName) }
         } catch {
             throw .importFailed(error)
         }

@@ -84,6 +84,12 @@ final class UploadService: Service {
         return report?.target?.edition.release ?? site.release
     }
 
+    /// Whether a pseudo host is that of an app with a container image.
+    func hasImage(_ host: String?) -> Bool {
+        let app = host.flatMap { HostName($0) }.flatMap(AppSite.app)
+        return daemonState.snapshot.configuration.programs.contains { $0.name == app && $0.container.isEnabled }
+    }
+
     func translator(of host: HostName?) -> NetlifyImport { NetlifyImport(of: host, in: store, daemonState) }
 
     /// Accepts or rejects an upload, based on its request head. Called on an event loop.

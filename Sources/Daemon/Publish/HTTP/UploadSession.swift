@@ -78,7 +78,7 @@ struct UploadSession: Sendable {
     func publishProgram() -> Result<Success, Failure> {
         withAssembler { assembler throws(Failure) in
             do throws(ProgramImporter.Failure) {
-                try ProgramImporter.read(body.descriptor, into: &assembler)
+                try ProgramImporter.read(body.descriptor, hasImage: service.hasImage(options.site), into: &assembler)
             } catch {
                 guard shouldContinue() else { throw .stopped }
                 switch error {

@@ -13,7 +13,7 @@ extension AlertInventory {
         let records = node.records
         let isWorkElsewhere = records[WorkingHome.key].flatMap { homes?.other($0.home) } != nil
         add(node.members, unseen: node.unseenPeers, records: records)
-        add(.app, configuration.apps.map(\.name))
+        add(.app, configuration.programs.map(\.name))
         for job in jobs {
             for (kind, names) in job.alertSubjects(in: configuration) {
                 add(kind, names, isReportedElsewhere: job.scope == .allHomes && isWorkElsewhere)

@@ -16,12 +16,13 @@ struct AppCommand: ParsableCommand {
 
             EXAMPLES
               bramble app publish guestbook guestbook
+              bramble app update whoami
               bramble app status guestbook
               bramble app releases guestbook
               bramble app rollback guestbook
               bramble app remove guestbook
             """,
-        subcommands: [Publish.self, Status.self, Releases.self, Rollback.self, Remove.self])
+        subcommands: [Publish.self, AppUpdateCommand.self, Status.self, Releases.self, Rollback.self, Remove.self])
 
     /// Validates an app's name and returns its pseudo-host. An app's program is replicated as the site of that host
     /// name.
@@ -39,6 +40,8 @@ struct AppCommand: ParsableCommand {
             discussion: """
                 The folder needs a program called `run`, which may be a script. It finds its port in the environment variable \
                 PORT, and a folder for its own data in STATE_DIRECTORY. It has a user of its own and may change nothing else.
+
+                An app with an `image` needs no `run`. Its image may also be published here, as a file from `docker save`.
 
                 It can also be an archive: tar (also with gzip, bzip2, xz or zstd) or zip. With -, the archive comes from \
                 another command.
@@ -87,7 +90,9 @@ struct AppCommand: ParsableCommand {
             let package = try Output.reportingErrors { try AppPackage() }
             defer { package.remove() }
             SignalPipe.onTermination { package.remove() }
-            do throws(AppPackage.Failure) { try await package.pack(folder) } catch { throw Output.report(error) }
+            do throws(AppPackage.Failure) { try await package.pack(folder, hasImage: app.image != nil) } catch {
+                throw Output.report(error)
+            }
             let publishOptions = PublishOptions(isForced: true, origin: PublishOrigin.describe(folder), site: host)
             let progressLine = ProgressLine()
             let report: PublishReport

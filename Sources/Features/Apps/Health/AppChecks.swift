@@ -1,4 +1,5 @@
 internal import Balancing
+internal import Containers
 internal import ControlAPI
 internal import ReverseProxy
 internal import Settings
@@ -24,7 +25,8 @@ enum AppChecks {
             port: app.port, path: app.healthCheckPath,
             hosts: configuration.healthCheckHosts(of: app, leasedAddress: leasedAddress),
             isSecure: configuration.https.redirectsHTTP)
-        guard let problem = check.runBlocking() else {
+        let isClosed = ContainerSockets(of: app.name)?.isListening == false
+        guard let problem = isClosed ? .connectionRefused : check.runBlocking() else {
             return .good(subject, "it answers at port \(app.port)")
         }
         return .warning(

@@ -1,5 +1,6 @@
 internal import Balancing
 internal import ClusterState
+internal import Containers
 internal import FeatureKit
 internal import LinuxPlatform
 internal import Logging
@@ -37,7 +38,7 @@ final class AppHealthMonitor: Sendable {
     /// Replaces the monitored apps with those of `configuration`. Other changes don't interrupt the checks.
     func apply(_ configuration: Configuration) {
         guard !state.withLock({ $0.hasSameChecks(as: configuration) }) else { return }
-        let configuredApps = configuration.apps
+        let configuredApps = configuration.programs
         state.withLock { state in
             state.configuration = configuration
             state.rebuildChecks()
@@ -149,7 +150,7 @@ final class AppHealthMonitor: Sendable {
         guard let app, var check = storedCheck else { return true }
         let startedAt = MonotonicClock.now()
         let lastBeforePause = state.withLock { $0.pausedApps.contains(name) ? $0.reports[name] : nil }
-        let problem = if let lastBeforePause { lastBeforePause.problem } else { await check.run() }
+        let problem = if let lastBeforePause { lastBeforePause.problem } else { await Self.run(&check, of: app) }
         guard !Task.isCancelled else { return true }
         let isDrained = state.withLock { [check] state in
             if state.checks[name] == storedCheck { state.checks[name] = check }
@@ -178,12 +179,18 @@ final class AppHealthMonitor: Sendable {
         return problem == nil
     }
 
+    private static func run(_ check: inout UpstreamHealthCheck, of app: Configuration.App) async -> UpstreamProblem? {
+        guard app.container.isEnabled, let sockets = ContainerSockets(of: app.name) else { return await check.run() }
+        guard sockets.isListening else { return .connectionRefused }
+        return app.healthCheckPath.isEmpty ? nil : await check.run()
+    }
+
     private func logHealthChange(_ report: UpstreamReport, of app: Configuration.App) {
         guard let problem = report.problem else {
             return context.logger.notice("the app \(app.name) answers on this node")
         }
-        context.logger.warning(
-            "the app \(app.name) gets no requests on this node: \(problem.appMessage(port: app.port))")
+        let reason = problem.message(for: app.container.isEnabled ? nil : app.port)
+        context.logger.warning("the app \(app.name) gets no requests on this node: \(reason)")
     }
 
     /// Updates `snapshot`, and sends the latest health reports to the node thread.
@@ -195,6 +202,14 @@ final class AppHealthMonitor: Sendable {
         let stopped = reports.filter { $0.problem != nil && everHealthy.contains($0.app) }.map(\.app)
         published.withLock { ($0.statuses, $0.programs, $0.stoppedApps) = (statuses, programs, stopped) }
         context.apps.report(health: reports)
+    }
+}
+
+extension UpstreamProblem {
+    /// The text for the owner. `port` is nil for a container, whose port outside means nothing to them.
+    func message(for port: UInt16?) -> String {
+        port == nil && self == .connectionRefused
+            ? "its container isn't running, or doesn't listen on its port" : appMessage(port: port ?? 0)
     }
 }
 

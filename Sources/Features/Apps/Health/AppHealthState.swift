@@ -34,7 +34,7 @@ struct AppHealthState {
 
     /// The configured apps, each with the port that it has on this node.
     var apps: [Configuration.App] {
-        (configuration?.apps ?? []).map { configured in
+        (configuration?.programs ?? []).map { configured in
             var app = configured
             app.port = programPorts[app.name] ?? app.port
             return app
@@ -58,7 +58,8 @@ struct AppHealthState {
     /// Whether `other` has the same apps, and checks them with the same requests.
     func hasSameChecks(as other: Configuration) -> Bool {
         guard let configuration else { return false }
-        return configuration.apps == other.apps && configuration.https.redirectsHTTP == other.https.redirectsHTTP
+        return configuration.programs == other.programs
+            && configuration.https.redirectsHTTP == other.https.redirectsHTTP
             && configuration.floating.usesDHCP == other.floating.usesDHCP
             && configuration.healthCheckHosts(leasedAddress: nil) == other.healthCheckHosts(leasedAddress: nil)
     }

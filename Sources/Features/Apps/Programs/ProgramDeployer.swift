@@ -1,4 +1,5 @@
 internal import Balancing
+internal import Containers
 internal import FeatureKit
 internal import Glibc
 internal import HomeRecords
@@ -30,6 +31,7 @@ final class ProgramDeployer: Job {
     }
 
     private let healthMonitor: AppHealthMonitor
+    private let containers: ContainerJob?
     private let dataDirectory: String
     private let store: ObjectStore
     private let changes: any NodeChanges
@@ -49,7 +51,8 @@ final class ProgramDeployer: Job {
         let configuration = context.node.view.configuration
         (self.healthMonitor, dataDirectory) = (healthMonitor, configuration.node.dataDirectory)
         (store, changes, logger) = (context.sites.store, context.changes, context.logger)
-        setApps(configuration.apps)
+        containers = context.jobs.first(ContainerJob.self)
+        setApps(configuration.programs)
         for app in ProgramDirectory.installedApps(in: dataDirectory) {
             healthMonitor.setProgramPort(programDirectory(app).environment?.port, of: app)
             isNeeded.publish(true)
@@ -104,6 +107,8 @@ final class ProgramDeployer: Job {
         // Releases that this node has rolled back cluster-wide. They are removed from the release list, so that nobody
         // returns to them.
         var rolledBack: [String: ReleaseID] = [:]
+        // The apps whose image is being packed.
+        var packing = Set<String>()
         var retriggeredAt = MonotonicClock.now()
         for app in ProgramDirectory.installedApps(in: dataDirectory) {
             updates[app] = RollingUpdate(current: programDirectory(app).lastKnownGood)
@@ -117,6 +122,7 @@ final class ProgramDeployer: Job {
             let state = state.withLock { $0 }
             if state.isStopping { return }
             // Until the cluster's releases are known, the programs from before the restart keep running.
+            packing = []
             for app in Set(updates.keys).union(state.releases.keys) where state.hasReleaseList {
                 var update = updates[app] ?? RollingUpdate(current: nil)
                 // A restart that has begun is finished, because the next release may take long to arrive.
@@ -124,7 +130,7 @@ final class ProgramDeployer: Job {
                     healthMonitor.releaseLock(of: app, for: .rollout)
                     continue
                 }
-                if let release = reconcile(app, &update, state) { rolledBack[app] = release }
+                if let release = reconcile(app, &update, state, packing: &packing) { rolledBack[app] = release }
                 updates[app] = update
                 if let release = rolledBack[app], state.releases[app] != release {
                     removeFromReleaseList(release, of: app)
@@ -140,7 +146,7 @@ final class ProgramDeployer: Job {
             for app in updates.keys where state.releases[app] == nil && !outOfSync.contains(app) {
                 if let update = updates[app], update.current == nil, !update.isBusy { updates[app] = nil }
             }
-            let isBusy = !outOfSync.isEmpty || updates.values.contains(where: \.isBusy)
+            let isBusy = !outOfSync.isEmpty || !packing.isEmpty || updates.values.contains(where: \.isBusy)
             let nextPoll = MonotonicClock.now().advanced(by: Self.pollInterval)
             // A retry stays overdue while its app awaits a release.
             let nextRetry = updates.values.compactMap(\.retryAt).min() ?? Instant(nanoseconds: .max)
@@ -160,14 +166,22 @@ final class ProgramDeployer: Job {
 
     /// Executes the steps of an app's update until none is due.
     /// - Returns: The release that this node has rolled back cluster-wide, if any.
-    private func reconcile(_ app: String, _ update: inout RollingUpdate, _ state: State) -> ReleaseID? {
+    private func reconcile(_ app: String, _ update: inout RollingUpdate, _ state: State, packing: inout Set<String>)
+        -> ReleaseID?
+    {
         let directory = programDirectory(app)
         var rolledBack: ReleaseID?
         // A program without app settings has no port, so it is not run.
         let settings = state.apps.first { $0.name == app }
-        let desired =
-            settings == nil ? nil : state.releases[app] ?? (state.awaitingRelease.contains(app) ? update.current : nil)
-        let environment = settings.map { ProgramEnvironment($0) }
+        let desired = settings.flatMap { settings in
+            guard let release = state.releases[app] else {
+                return state.awaitingRelease.contains(app) ? update.current : nil
+            }
+            return containers?.isAllowed(release, for: settings) == false ? update.current : release
+        }
+        func environment(for release: ReleaseID?) -> ProgramEnvironment? {
+            settings.map { containers?.environment(of: $0, for: release, in: directory) ?? ProgramEnvironment($0) }
+        }
         defer { if !update.needsLock { healthMonitor.releaseLock(of: app, for: .rollout) } }
         while true {
             let isStarted = directory.isStarted
@@ -176,7 +190,7 @@ final class ProgramDeployer: Job {
             var inputs = healthMonitor.rollingUpdateInputs(of: app, desired: desired)
             inputs.isStarted = isStarted
             inputs.lacksLock = !(update.needsLock && healthMonitor.acquireLock(of: app, for: .rollout))
-            if let settings, let environment {
+            if let settings, let environment = environment(for: update.current) {
                 (inputs.startTimeout, inputs.environment) = (settings.startTimeout, environment)
                 inputs.hasStaleEnvironment = update.current.map { !directory.isConfigured($0, environment) } ?? false
             }
@@ -184,15 +198,20 @@ final class ProgramDeployer: Job {
             do throws(ProgramDirectory.Failure) {
                 switch step {
                 case .unpack(let release):
+                    guard try isImageReady(release) else {
+                        packing.insert(app)
+                        return rolledBack
+                    }
                     try directory.unpack(release)
                     update.didUnpack(release, at: MonotonicClock.now())
                 case .drain:
                     previousEnvironments.withLock { $0[app] = directory.environment }
                     healthMonitor.setUpdating(app, true)
                 case .start(let release):
+                    let environment = environment(for: release)
                     let isPortNew =
-                        update.current == nil ? !directory.isStarted : directory.environment?.port != settings?.port
-                    if isPortNew, let port = settings?.port, isPortInUse(port) {
+                        update.current == nil ? !directory.isStarted : directory.environment?.port != environment?.port
+                    if isPortNew, let port = environment?.port, isPortInUse(port) {
                         throw ProgramDirectory.Failure(
                             description: "another program listens on port \(port). Stop it first", isPortInUse: true)
                     }
@@ -202,6 +221,9 @@ final class ProgramDeployer: Job {
                     try directory.markKnownGood(release)
                     logger.notice("the program of \(app) is release \(release.short) on this node")
                 case .rollBack(let release, let previous):
+                    if let mismatch = ContainerSockets(of: app)?.mismatch {
+                        containers?.reportStartFailure(mismatch, of: app)
+                    }
                     if release == previous {
                         logger.error(
                             "\(app) doesn't answer with its new settings on this node, so it gets the old ones")
@@ -211,7 +233,9 @@ final class ProgramDeployer: Job {
                         rolledBack = rollBackCluster(release, of: app, to: previous)
                     }
                     if let previous {
-                        try start(previous, directory, previousEnvironments.withLock { $0[app] } ?? environment)
+                        try start(
+                            previous, directory, previousEnvironments.withLock { $0[app] } ?? environment(for: previous)
+                        )
                     } else {
                         uninstall(directory)
                     }
@@ -245,6 +269,13 @@ final class ProgramDeployer: Job {
                 // After a local fault the release stays listed, for another try.
                 if error.isReleaseAtFault { rolledBack = rejected }
             }
+        }
+    }
+
+    /// Packing takes minutes, so it runs elsewhere, and doesn't delay the updates of other apps.
+    private func isImageReady(_ release: ReleaseID) throws(ProgramDirectory.Failure) -> Bool {
+        do throws(ImageFailure) { return try containers?.isReady(release) ?? true } catch {
+            throw ProgramDirectory.Failure(description: error.description)
         }
     }
 

@@ -22,10 +22,11 @@ struct AppsSnapshot: Sendable {
 
 /// Builds the app section of the status report.
 enum AppStatusBuilder {
-    /// The status of each app.
-    static func statuses(_ apps: AppsSnapshot, of node: NodeSnapshot, homes: LinkedHomes?, at now: Instant)
-        -> [AppStatus]
-    {
+    /// The status of each app. `images` has the setting `image` of those that have one.
+    static func statuses(
+        _ apps: AppsSnapshot, of node: NodeSnapshot, homes: LinkedHomes?, images: [String: String] = [:],
+        at now: Instant
+    ) -> [AppStatus] {
         let names = node.memberNames
         return apps.statuses.map { app in
             let route = app.route
@@ -38,7 +39,7 @@ enum AppStatusBuilder {
                     node: "\(upstreamState.node)", name: names[upstreamState.node] ?? upstreamState.node.short,
                     state: upstreamState.problem != nil ? .down : upstreamState.isDraining ? .draining : .up,
                     sinceSeconds: upstreamState.since.elapsedSeconds(to: now),
-                    problem: upstreamState.problem?.appMessage(port: route.port))
+                    problem: upstreamState.problem?.message(for: images[route.name] == nil ? route.port : nil))
                 (status.requests, status.failures) = (upstream.metrics[.requests], upstream.metrics[.failures])
                 if upstreamState.problem == .nodeUnreachable { status.isNodeUnreachable = true }
                 let program = apps.programs[upstreamState.node]?.first { $0.app == route.name }
@@ -70,7 +71,7 @@ enum AppStatusBuilder {
             (status.recent, status.lastHour) = AppTrafficStats.periods(of: apps.totals[.appTotal(route.name)])
             status.lastHour?.peakQueueLength = queue?.peakInFlight
             status.limit = route.maxInFlight < .max ? route.maxInFlight : nil
-            status.release = shortID(release?.prefix)
+            (status.release, status.image) = (shortID(release?.prefix), images[route.name])
             if let host, status.release != nil { status.releases = node.releaseStatuses(of: host) }
             let reportingNodes = Set(app.visibleUpstreams(in: node).map(\.state.node))
             // Right after startup, the other nodes have not sent their reports yet.

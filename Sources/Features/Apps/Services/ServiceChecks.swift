@@ -1,4 +1,5 @@
 internal import Balancing
+internal import Containers
 internal import ControlAPI
 internal import LinuxPlatform
 internal import ReverseProxy
@@ -15,7 +16,10 @@ enum ServiceChecks {
         let hosts = configuration.healthCheckHosts(leasedAddress: leasedAddress)
         return configuration.services.map { service in
             let subject = "service at port \(service.port)"
-            let isOpen = { PortProbe.runBlocking(SocketAddress(ip: $0, port: service.targetPort)) == .open }
+            let isClosed = service.program.flatMap { ContainerSockets(of: $0.name) }?.isListening == false
+            let isOpen = {
+                !isClosed && PortProbe.runBlocking(SocketAddress(ip: $0, port: service.targetPort)) == .open
+            }
             if let address, !isOpen(address), isOpen(.v4(0x7F00_0001)) || isOpen(.v6(0, 1)) {
                 return .warning(
                     subject, "its program listens on port \(service.targetPort) of localhost, but not of \(address)",

@@ -1,4 +1,5 @@
 internal import Balancing
+internal import Containers
 internal import FeatureKit
 internal import LinuxPlatform
 internal import Logging
@@ -107,6 +108,9 @@ final class ServiceHealthMonitor: Sendable {
     private func runCheck(
         of service: Configuration.Service, at address: IPAddress?, using selector: inout ServiceHostSelector
     ) async -> UpstreamProblem? {
+        if let program = service.program, ContainerSockets(of: program.name)?.isListening == false {
+            return .connectionRefused
+        }
         guard service.checkPort == 0 else {
             let leasedAddress = apps.leasedAddress
             let hosts = state.withLock(\.configuration)?.healthCheckHosts(leasedAddress: leasedAddress)

@@ -50,7 +50,7 @@ final class StateDeletionJob: Job {
                 "The program is removed, but not its state, because this node is stopping. Use another one.")
         }
         let names = HumanFormat.list(open.map { TerminalText.escape($0.info.name) })
-        let isConfigured = context.node.view.configuration.apps.contains { $0.name == app }
+        let isConfigured = context.node.view.configuration.programs.contains { $0.name == app }
         let hadState = node.records.cardStates.contains { $0.state.apps.contains(app) }
         // An unknown name is still requested, because a node may have state that no record lists.
         guard isConfigured || hadState || Self.lastRelease(of: app, in: node.records) > 0 else {

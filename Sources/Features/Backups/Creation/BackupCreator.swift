@@ -72,7 +72,7 @@ final class BackupCreator: Sendable {
         index.nodes = (node.members.map(\.info.name) + node.unseenPeers.map(\.name)).sorted()
         try planner.addSites(to: &index)
         let missingReleases = index.missing
-        await addStates(of: configuration.apps, node, to: &index)
+        await addStates(of: configuration.programs, node, to: &index)
         let source = StoreBackupSource(store: store, states: states)
         // The survey may have revealed a loss. The other records must match the releases that were planned.
         var records = node.records

@@ -37,12 +37,12 @@ struct CardStateJob: Job, AppStateRecorder, CardAdvisor {
 
     init(context: any FeatureContext, recorder: CardStateRecorder) {
         (self.context, self.recorder) = (context, recorder)
-        reasons = LatestValue(Reasons(hasApps: context.node.view.configuration.apps.contains(where: \.savesState)))
+        reasons = LatestValue(Reasons(hasApps: context.node.view.configuration.programs.contains(where: \.savesState)))
     }
 
     var subscriptions: [SettingsSubscription] {
         [
-            SettingsSubscription(to: \.apps) { apps in
+            SettingsSubscription(to: \.programs) { apps in
                 reasons.update { $0.hasApps = apps.contains(where: \.savesState) }
             }
         ]
@@ -67,7 +67,7 @@ struct CardStateJob: Job, AppStateRecorder, CardAdvisor {
             let snapshot = context.node.view
             guard let node = snapshot.node, node.hasCurrentSettings else { continue }
             let (key, apps) = (
-                CardState.key(node.session.node), Set(snapshot.configuration.apps.filter(\.savesState).map(\.name))
+                CardState.key(node.session.node), Set(snapshot.configuration.programs.filter(\.savesState).map(\.name))
             )
             let programs = apps.intersection(node.site.hosts.compactMap { $0.site.flatMap(AppSite.app(of:)) })
             let trigger = Trigger(

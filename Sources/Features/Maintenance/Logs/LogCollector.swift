@@ -22,7 +22,7 @@ struct LogCollector: Sendable {
         let configuration = context.node.view.configuration
         let (kind, names) =
             request.app == nil
-            ? ("tunnel", configuration.ingress.connectors.map(\.name)) : ("app", configuration.apps.map(\.name))
+            ? ("tunnel", configuration.ingress.connectors.map(\.name)) : ("app", configuration.programs.map(\.name))
         guard let name = request.app ?? request.tunnel, !names.contains(name) else { return nil }
         let known = names.isEmpty ? "This cluster has none" : "This cluster has " + HumanFormat.list(names)
         return "no \(kind) is called \(TOMLNode.quoted(name)). \(known)"

@@ -34,6 +34,9 @@ struct SourceAdd: ParsableCommand {
     @Option(name: .long, help: .init("The command that builds it, such as hugo.", valueName: "command"))
     var build: String?
 
+    @Option(name: .long, help: .init("The container image that --build runs in, such as node:22.", valueName: "name"))
+    var image: String?
+
     @Option(name: .long, help: "The folder to publish, or the one that --build makes.")
     var folder: String?
 
@@ -169,7 +172,7 @@ struct SourceAdd: ParsableCommand {
         var fields: [String: String?] = [
             "branch": branch, "build": build, "folder": folder, "site": siteOption.site?.description, "app": app,
             "interval": interval, "endpoint": endpoint, "region": region, "key_id": keyID, "marker": marker,
-            "time_limit": timeLimit, "hugo_version": hugoVersion,
+            "time_limit": timeLimit, "hugo_version": hugoVersion, "image": image,
         ]
         fields[isBucket ? "bucket" : "repository"] = pasted
         // The token of one repository is never sent to another.

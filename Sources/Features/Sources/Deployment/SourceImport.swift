@@ -4,6 +4,7 @@ internal import FeatureKit
 internal import Glibc
 internal import LinuxPlatform
 internal import Releases
+internal import Settings
 internal import Synchronization
 internal import WebServer
 
@@ -99,7 +100,9 @@ final class SourceImport: Sendable {
             }
         } else {
             do throws(ProgramImportFailure) {
-                try context.publisher.importProgram(from: descriptor, into: &assembler)
+                let app = context.node.view.configuration.apps.first { $0.name == source.app }
+                try context.publisher.importProgram(
+                    from: descriptor, hasImage: app?.container.isEnabled == true, into: &assembler)
             } catch {
                 switch error {
                 case .importFailed(let reason): throw Self.abandon(&assembler, after: reason)

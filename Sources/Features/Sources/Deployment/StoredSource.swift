@@ -40,7 +40,7 @@ extension SourceSettings {
 
     /// The checksum of the settings that decide about a build. It is stored, so its fields and their order must stay.
     var recipe: UInt64 {
-        let fields = [buildCommand, folder, host?.description ?? ""] + (hugoVersion.isEmpty ? [] : [hugoVersion])
+        let fields = [buildCommand, folder, host?.description ?? ""] + [hugoVersion, image].filter { !$0.isEmpty }
         return Checksum64.of(fields.joined(separator: "\0").utf8)
     }
 

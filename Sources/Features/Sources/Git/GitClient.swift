@@ -20,6 +20,8 @@ struct GitClient: Sendable {
         var url = ""
         /// The path of an archive with the Hugo to use; nil for the installed one.
         var hugoArchive: String?
+        /// The ID of the container image that the command runs in, the socket for such builds, and the name of the cache.
+        var image: (id: String, socket: String, cache: String)?
     }
 
     /// Stores host keys that were seen for the first time, by their names in `known_hosts`.
@@ -108,10 +110,13 @@ struct GitClient: Sendable {
     private func build(
         _ size: Int, from fetcher: SandboxConnection, _ recipe: Recipe, log: @escaping @Sendable ([UInt8]) -> Void
     ) async throws(SourceFailure) -> SandboxConnection {
-        let builder = try SandboxConnection(unit: "bramble-build.socket", path: builderPath, timeout: recipe.timeout)
+        let builder = try SandboxConnection(
+            unit: recipe.image == nil ? "bramble-build.socket" : "bramble-image-build.socket",
+            path: recipe.image?.socket ?? builderPath, timeout: recipe.timeout)
         let folder = recipe.folder.isEmpty ? "." : recipe.folder
         let request = ["checkout", "\(recipe.timeout.components.seconds)", folder, recipe.command, "\(size)"]
         let failure = try await builder.perform { () throws(SystemError) -> SourceFailure? in
+            if let image = recipe.image { try builder.send([image.id, image.cache]) }
             try builder.send(["url", recipe.url])
             if let path = recipe.hugoArchive { try builder.send("hugo", file: path) }
             try builder.send(request)

@@ -1,3 +1,4 @@
+internal import Containers
 internal import Deploying
 internal import FeatureKit
 internal import Settings
@@ -30,11 +31,27 @@ struct GitSourceProvider: SourceProvider {
         if !recipe.command.isEmpty, let version = HugoVersion(source.hugoVersion) {
             recipe.hugoArchive = try await HugoStore(context: context).archive(of: version)
         }
+        if !recipe.command.isEmpty, !source.image.isEmpty {
+            log(Array("Getting the image \(source.image) ready.\n".utf8))
+            // Whoever can open a branch must not decide what the next build of the site finds in its cache.
+            let isPreview = !(source.branch.isEmpty ? ["main", "master"] : [source.branch]).contains(head.branch)
+            recipe.image = try await prepareImage(cache: (isPreview ? "preview." : "source.") + source.name)
+        }
         do throws(SourceFailure) {
             return try await makeClient().fetch(head.branch, recipe, log: log, consume: consume)
         } catch {
             guard let note, error.kind == .build else { throw error }
             throw SourceFailure(.build, "\(error.message) \(note)").of(error.revision)
+        }
+    }
+
+    private func prepareImage(cache: String) async throws(SourceFailure) -> (id: String, socket: String, cache: String)?
+    {
+        do throws(ImageFailure) {
+            let image = try await context.jobs.first(ContainerJob.self)?.prepareBuildImage(source.image)
+            return image.map { ("\($0.id)", $0.socket, cache) }
+        } catch {
+            throw SourceFailure(error.isTransient ? .transient : .refused, error.description)
         }
     }
 

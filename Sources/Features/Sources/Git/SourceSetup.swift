@@ -1,7 +1,9 @@
 internal import ClusterState
+internal import Containers
 internal import ControlAPI
 internal import Deploying
 internal import FeatureKit
+internal import Glibc
 internal import Outside
 internal import Settings
 
@@ -71,10 +73,15 @@ struct SourceSetup {
             state.published?.recipe != source.recipe, source.buildCommand.isEmpty || source.hugoVersion.isEmpty
         else { return nil }
         let files = try await client.inspect(branch, folder: source.folder)
-        let defaults = SourceDefaults(for: source, files: files)
+        let defaults = SourceDefaults(for: source, files: files) { recipe in
+            let tool = ["Jekyll": "jekyll", "Hugo with modules": "go"][recipe.name] ?? "npm"
+            return ContainerJob.isSupported
+                && ["/usr/bin/", "/usr/local/bin/"].allSatisfy { access($0 + tool, X_OK) != 0 }
+        }
         var (fields, note) = ([String: String](), defaults.note)
         if defaults.command != source.buildCommand { fields["build"] = defaults.command }
         if defaults.folder != source.folder { fields["folder"] = defaults.folder }
+        if defaults.image != source.image { fields["image"] = defaults.image }
         if defaults.usesHugo, source.hugoVersion.isEmpty {
             let known = defaults.hugoVersion ?? HugoVersion(record.hugoVersion)
             let version = if let known { known } else { await HugoStore.latestVersion() }

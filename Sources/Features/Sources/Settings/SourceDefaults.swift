@@ -5,6 +5,8 @@ internal import Settings
 struct SourceDefaults: Sendable {
     /// The source's own build command and folder, or the suggested ones. They are valid settings.
     private(set) var command: String, folder: String
+    /// The source's own image, or the suggested one.
+    private(set) var image: String
     /// Whether the build may run Hugo.
     private(set) var usesHugo = false
     /// The version that the repository names.
@@ -13,8 +15,9 @@ struct SourceDefaults: Sendable {
     private(set) var note: String?
 
     /// Completes `source`. `files` has untrusted texts by path, and the paths of folders end with a slash.
-    init(for source: SourceSettings, files: [String: String]) {
-        (command, folder) = (source.buildCommand, source.folder)
+    /// - Parameter needsImage: Whether the node lacks a recipe's tools, and can run its image instead.
+    init(for source: SourceSettings, files: [String: String], needsImage: (ProjectRecipe) -> Bool = { _ in false }) {
+        (command, folder, image) = (source.buildCommand, source.folder, source.image)
         // A folder that is in the repository has the finished site or its project. Any other is made by the build.
         let isCommitted = files[source.folder + "/"] != nil
         let root = isCommitted && source.buildCommand.isEmpty ? source.folder : ""
@@ -39,7 +42,31 @@ struct SourceDefaults: Sendable {
                     + "in netlify.toml, copy them to the source's build and folder."
             }
         }
+        if source.app.isEmpty, base.isEmpty, let recipe = ProjectRecipe.recognize(files), recipe.kind == .site,
+            !image.isEmpty || needsImage(recipe)
+        {
+            adopt(recipe, hasPage: files[Self.join(folder, "index.html")] != nil)
+        }
         usesHugo = !command.isEmpty && (hugo.isSite || command.split { !$0.isLetter }.contains("hugo"))
+    }
+
+    private mutating func adopt(_ recipe: ProjectRecipe, hasPage: Bool) {
+        // Jekyll's index.html is a template. Any other may be the finished page.
+        if command.isEmpty, hasPage, recipe.name != "Jekyll" || !folder.isEmpty {
+            note = note ?? "The files are published as they are. \(recipe.advice(for: "[[source]]"))"
+            return
+        }
+        // The image has Ruby, but no Jekyll.
+        if command.isEmpty || command == "jekyll build" && image.isEmpty {
+            adopt(recipe.build ?? "", folder: folder.isEmpty ? recipe.folder ?? "" : folder)
+        }
+        // The owner's own command may need the Pi's programs.
+        let tools = ["npm", "npx", "node", "jekyll", "bundle", "hugo"]
+        if image.isEmpty,
+            command.split(whereSeparator: { !$0.isLetter }).contains(where: { tools.contains(String($0)) })
+        {
+            image = recipe.image
+        }
     }
 
     private mutating func adopt(_ build: String, folder path: String) {

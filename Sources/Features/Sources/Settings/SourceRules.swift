@@ -148,7 +148,7 @@ enum SourceRules {
         let unused = [
             ("repository", source.repository), ("branch", source.branch), ("build", source.buildCommand),
             ("folder", source.folder), ("token", source.token), ("previews", source.previews.joined()),
-            ("hugo_version", source.hugoVersion),
+            ("hugo_version", source.hugoVersion), ("image", source.image),
         ]
         let problem = SettingProblem("can't be used together with bucket", advice: "Remove one of them.")
         return unused.filter { !$0.1.isEmpty }.map { ($0.0, problem) } + source.bucket.problems(needsKey: false)

@@ -80,6 +80,9 @@ extension SectionField<SourceSettings> {
             "build", \.buildCommand, .string(SourceRules.parseCommand), example: "\"hugo\"",
             help: "the command that builds the site or the program, at most 4 KB"),
         Self(
+            "image", \.image, .string(Configuration.Container.parseImage), defaultDescription: "the Pi's own programs",
+            help: "the [container image](images.md#builds) in which `build` runs: `\"node:22\"`"),
+        Self(
             "folder", \.folder, .string(Configuration.Git.parseFolder), defaultDescription: "the whole repository",
             example: "\"public\"", help: "the folder to publish, or the one that `build` makes"),
         Self(

@@ -18,6 +18,8 @@ package struct SourceSettings: NamedEntry, BucketSection {
     var branch = ""
     /// The shell command that builds the site; empty for none.
     var buildCommand = ""
+    /// The container image that the build runs in; empty for none.
+    var image = ""
     /// The folder to publish; empty for the whole repository.
     var folder = ""
     /// The version of Hugo for the build; empty or `installed` for the node's own.

@@ -44,6 +44,7 @@ struct Layer: Sendable {
         .feature("Internet"),
         .feature("Apps"),
         .feature("DeploySources", folder: "Sources", others: ["FoundationEssentials", "SystemPackage"]),
+        .feature("Containers"),
         .feature("Maintenance", others: ["FoundationEssentials", "SystemPackage"]),
         .feature("Telemetry"),
         .feature("BackupRestore", folder: "Backups", others: ["SystemPackage"]),

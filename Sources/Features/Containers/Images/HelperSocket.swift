@@ -1,0 +1,76 @@
+internal import Glibc
+internal import LinuxPlatform
+
+/// The socket of one of the scripts in `containers`.
+struct HelperSocket: Sendable {
+    let unit: String
+    /// Only `bramble.service` sets the variables. They have no defaults, so that a test never uses its host's services.
+    let path: String?
+
+    static let pull = Self("bramble-pull.socket", variable: "BRAMBLE_PULLER")
+    static let pack = Self("bramble-pack.socket", variable: "BRAMBLE_PACKER")
+    static let build = Self("bramble-image-build.socket", variable: "BRAMBLE_IMAGE_BUILDER")
+
+    private init(_ unit: String, variable: String) {
+        (self.unit, path) = (unit, getenv(variable).map { String(cString: $0) })
+    }
+
+    /// Connects, and runs `body` on a thread of its own. Cancelling the task ends the script. Its unit has a time limit.
+    func call<Value: Sendable>(_ body: @Sendable (HelperConnection) throws -> Value) async throws(ImageFailure) -> Value
+    {
+        if let problem = ContainerTools.problem { throw ImageFailure(problem, isTransient: true) }
+        let connection: HelperConnection
+        do throws(SystemError) { connection = try HelperConnection(path: path ?? "") } catch {
+            throw .helper(unit, error)
+        }
+        let result = await connection.perform(threadName: "bramble-image") { Result { try body(connection) } }
+        if Task.isCancelled { throw .cancelled }
+        do { return try result.get().get() } catch let error as SystemError { throw .helper(unit, error) } catch {
+            throw error as? ImageFailure ?? ImageFailure("The image can't be stored: \(error).", isTransient: true)
+        }
+    }
+}
+
+/// The programs that the scripts need.
+enum ContainerTools {
+    /// The package of each.
+    private static let packages = [
+        "bin/catatonit": "catatonit", "bin/crun": "crun", "sbin/mkfs.ext4": "e2fsprogs", "bin/jq": "jq",
+        "sbin/nft": "nftables", "bin/pasta": "passt", "bin/skopeo": "skopeo", "bin/mksquashfs": "squashfs-tools",
+        "bin/umoci": "umoci",
+    ]
+
+    /// Why this machine can't run images, and what to do; nil if it can.
+    static var problem: String? {
+        // Debian 12's mount can't map IDs.
+        if (try? WholeFile.read("/etc/debian_version", limit: 64))?.starts(with: "12.".utf8) == true {
+            return "Container images need Debian 13, or the Raspberry Pi OS that is based on it. Upgrade the system."
+        }
+        let missing = packages.filter { access("/usr/\($0.key)", X_OK) != 0 }.values.sorted()
+        return missing.isEmpty
+            ? nil : "Container images need more programs. Run `sudo apt install \(missing.joined(separator: " "))`."
+    }
+}
+
+extension HelperConnection {
+    /// Sends fields, each with a zero byte after it. Blocks.
+    func send(fields: String...) throws(SystemError) { _ = try send(fields.flatMap { Array($0.utf8) + [0] }[...]) }
+
+    /// Sends a file's content. Blocks.
+    func send(file path: String) throws(SystemError) {
+        let file = open(path, O_RDONLY | O_CLOEXEC)
+        guard file >= 0 else { throw SystemError(operation: "read a stored file", code: errno) }
+        defer { _ = Glibc.close(file) }
+        try send(contentsOf: file)
+    }
+
+    /// Returns the next line; nil at the end, or if it is longer than 64 KB. Blocks.
+    func receiveLine() throws(SystemError) -> String? {
+        var line: [UInt8] = []
+        let isComplete = try receive(upTo: UInt8(ascii: "\n")) {
+            line += $0
+            return line.count <= 64 << 10
+        }
+        return isComplete ? String(decoding: line, as: UTF8.self) : nil
+    }
+}
