@@ -1,0 +1,209 @@
+"""Folders that run in an image, and builds in one."""
+
+import json
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from computer import Computer
+from containers import WHOAMI, site_of
+from harness.dashboard import expect, open_dashboard
+from harness.gitea import Gitea
+from manual_steps import has
+from node import PROJECT
+from test_git_push import Author, has_repository
+
+SERVER = """
+require("http").createServer((request, response) => {
+  response.end(`${TEXT} from ${require("os").userInfo().username} in ${process.cwd()}`)
+}).listen(8000, "127.0.0.1")
+"""
+PYTHON_SERVER = """
+from http.server import BaseHTTPRequestHandler, HTTPServer
+class Handler(BaseHTTPRequestHandler):
+    def do_GET(self):
+        self.wfile.write(b"HTTP/1.0 200 OK\\r\\n\\r\\nHello")
+HTTPServer(("", 8080), Handler).serve_forever()
+"""
+DOTNET_PROJECT = {
+    "Shop.csproj": '<Project Sdk="Microsoft.NET.Sdk.Web"><PropertyGroup><TargetFramework>net10.0</TargetFramework>'
+    "<ImplicitUsings>enable</ImplicitUsings><UseAppHost>false</UseAppHost></PropertyGroup></Project>",
+    "Program.cs": 'var app = WebApplication.Create(args); app.MapGet("/", () => "Hello"); app.Run();',
+}
+BLOG = {
+    "Gemfile": 'gem "jekyll"\n',
+    "_config.yml": "title: Plums\n",
+    "index.html": "---\n---\n{{ site.title | upcase }}",
+}
+
+
+def test_a_folder_runs_in_the_image_that_bramble_proposes(deb):
+    with site_of(1, deb) as site:
+        site.registry.push("node", "docker.io/library/node:22-slim")
+        folder = site.folder("hello", {"server.js": SERVER.replace("${TEXT}", "Hello")})
+        site.add("hello", port=8000)
+        proposal = site.refusal("app", "publish", "hello", folder)
+        assert 'image = "node:22-slim", command = "node server.js" and port = 8000' in proposal
+        site.add("hello", image="node:22-slim", command="node server.js", port=8000)
+        site.rack.wait_until(lambda: site.image("hello").get("state") == "waiting", "it waits for its folder")
+        assert site.registry.blob_bytes < 100_000
+        assert "on 1 node" in site.bramble("app", "publish", "hello", folder)
+        assert site.get("/hello/") == "Hello from root in /app"
+
+        site.registry.stop()
+        site.folder("hello", {"server.js": SERVER.replace("TEXT", 'require("./built.json")')})
+        build = (
+            "echo x >>$HOME/count && node -p \"'\\\"' + fs.readFileSync('/cache/count').length + '\\\"'\" >built.json"
+        )
+        site.bramble("config", "set", "app.hello.build", build)
+        site.wait_live("hello")
+        site.bramble("app", "publish", "hello", folder)
+        assert site.get("/hello/").startswith("4 from"), "the second build finds the cache of the first"
+        site.bramble("config", "set", "app.hello.build", "yarn install")
+        site.wait_for_problem("hello", "needs the program yarn, which the image doesn't have")
+        assert site.get("/hello/").startswith("4 from")
+
+
+@pytest.mark.longest(600)
+def test_a_lone_server_js_works_with_one_drop_and_one_click(deb, tmp_path):
+    with site_of(3, deb) as site, open_dashboard(site.rack) as dashboard:
+        site.registry.push("node", "docker.io/library/node:22-slim")
+        site.registry.push("whoami", WHOAMI)
+        dashboard.go("apps")
+        dashboard.button("Try a sample").click()
+        expect(dashboard.page.locator(".card.image")).to_contain_text("Ready")
+        site.wait_live("whoami")
+
+        site.registry.bytes_per_second = 20e6
+        (tmp_path / "server.js").write_text(SERVER.replace("${TEXT}", "Hello"))
+        dashboard.go("apps")
+        dashboard.page.locator(".upload [name=archive]").set_input_files(tmp_path / "server.js")
+        expect(dashboard.page.locator(".upload")).to_contain_text("This looks like Node.js")
+        dashboard.button("Add and run it").click()
+        expect(dashboard.page.locator(".upload .image-progress")).to_be_visible()
+        expect(dashboard.page.locator(".upload[data-state=done]")).to_contain_text("Your app is live", timeout=300_000)
+        assert all(site.get("/server/", machine).startswith("Hello") for machine in site.machines)
+        assert dashboard.findings("an app with an image") == []
+
+
+def test_an_app_changes_between_a_program_and_an_image(deb):
+    with site_of(1, deb) as site:
+        site.registry.push("python", "docker.io/library/python:3")
+        run = '#!/bin/sh\ncd "$STATE_DIRECTORY" && id -u >>starts && exec python3 -m http.server "$PORT"\n'
+        folder = site.folder("files", {"run": run})
+        site.first.run("chmod", "+x", f"{folder}/run", check=True)
+        site.add("files", port=8000)
+        site.bramble("app", "publish", "files", folder)
+        site.bramble("config", "set", "app.files.image", "python:3")
+        site.wait_live("files")
+        site.bramble("app", "rollback", "files")
+        assert [int(user) > 0 for user in site.get("/files/starts").split()] == [True, False, True]
+
+
+def test_a_pushed_jekyll_blog_is_built_in_an_image(deb, tmp_path):
+    with site_of(1, deb) as site:
+        machine = site.first
+        site.registry.push("ruby", "docker.io/library/ruby:3.3")
+        (tmp_path / "public").mkdir()
+        for name, text in BLOG.items():
+            (tmp_path / "public" / name).write_text(text)
+        site.rack.wait_until(lambda: has_repository(machine), "there is a repository")
+        author = Author(Computer(tmp_path, machine))
+        machine.run("sh", "-c", "rm /usr/bin/jekyll /usr/bin/ruby", check=True)
+        for key, value in (
+            ("image", "ruby:3.3"),
+            ("folder", "_site"),
+            ("build", "bundle install && bundle exec jekyll build"),
+        ):
+            site.bramble("config", "set", f"git.{key}", value)
+        author.push("ssh://root@oak.local/var/lib/bramble/site.git")
+        assert has(machine, "/", b"PLUMS")
+        site.bramble("config", "unset", "git.image")
+        site.rack.wait_until(lambda: not site.packed(machine), "the unused image is removed")
+
+
+def test_a_new_source_gets_the_image_that_its_generator_needs(deb):
+    with site_of(1, deb) as site, Gitea(site.rack) as gitea:
+        site.registry.push("ruby", "docker.io/library/ruby:3.3")
+        site.first.run("sh", "-c", "rm /usr/bin/jekyll /usr/bin/ruby", check=True)
+        blog = gitea.repository("blog")
+        blog.push(BLOG)
+        site.bramble("source", "add", blog.url)
+        assert has(site.first, "/", b"PLUMS") and "ruby:3.3" in site.bramble("config", "get", "source.main-site.image")
+
+
+@pytest.mark.longest(600)
+def test_gitea_keeps_its_volumes_as_its_own_user(deb):
+    with site_of(1, deb) as site:
+        site.registry.push("gitea", "docker.io/gitea/gitea:1-rootless")
+        site.add("git", image="gitea/gitea:1-rootless")
+        site.wait_live("git")
+        assert "Gitea" in site.get("/git/")
+        owners = site.first.run("find", "/var/lib/private/bramble-app/git/volumes", "-type", "f", "-printf", "%U\\n")
+        assert set(owners.stdout.split()) == {"1000"}
+
+
+@pytest.mark.longest(900)
+@pytest.mark.parametrize(
+    ("image", "reference", "files"),
+    [
+        ("python", "docker.io/library/python:3.13-slim", {"requirements.txt": "", "app.py": PYTHON_SERVER}),
+        ("dotnet", "mcr.microsoft.com/dotnet/sdk:10.0", DOTNET_PROJECT),
+    ],
+    ids=["python", "dotnet"],
+)
+def test_the_proposed_settings_run_the_project(deb, image, reference, files):
+    with site_of(1, deb) as site:
+        site.registry.push(image, reference.replace("mcr.microsoft.com", "ghcr.io"))
+        folder = site.folder("shop", files)
+        site.add("shop", port=8000)
+        proposal = site.refusal("app", "publish", "shop", folder).replace("mcr.microsoft.com", "ghcr.io")
+        site.add("shop", **{key: json.loads(value) for key, value in re.findall(r'(\w+) = ("[^"]*"|\d+)', proposal)})
+        site.bramble("app", "publish", "shop", folder)
+        assert site.get("/shop/") == "Hello"
+
+
+@pytest.mark.longest(900)
+def test_the_manuals_replica_set_keeps_a_write_when_its_primary_is_unplugged(deb):
+    manual = Path(PROJECT, "docs/reference/images.md").read_text()
+    members = re.findall(r"`rs\.initiate\((.*)\)`", manual)[0]
+    for name, ours in (("pi-oak", "n1"), ("pi-elm", "n2"), ("pi-ash", "n3")):
+        members = members.replace(name, ours)
+    with site_of(3, deb) as site:
+
+        def mongo(machine, code):
+            client = f"pymongo.MongoClient({machine.address!r}, directConnection=True)"
+            script = f"import pymongo; client = {client}; print({code})"
+            command = ["ip", "netns", "exec", site.rack.client, sys.executable, "-c", script]
+            return subprocess.run(command, capture_output=True, text=True, check=True, timeout=90).stdout.strip()
+
+        def primary(machines):
+            return site.rack.wait_until(
+                lambda: next(
+                    (
+                        machine
+                        for machine in machines
+                        if mongo(machine, "client.admin.command('hello')['isWritablePrimary']") == "True"
+                    ),
+                    None,
+                ),
+                "one is primary",
+                120,
+            )
+
+        site.registry.push("mongo", "docker.io/library/mongo:8")
+        site.define("service.27017", image="mongo:8", command=re.findall(r'command = "(mongod .*)"', manual)[0])
+        site.wait_live("service-27017")
+        mongo(site.first, f"client.admin.command('replSetInitiate', {members})")
+        old = primary(site.machines)
+        mongo(old, "client.get_database('shop', write_concern=pymongo.WriteConcern(w=3)).plums.insert_one({})")
+        site.rack.pull(old)
+        assert (
+            mongo(
+                primary([machine for machine in site.machines if machine is not old]),
+                "client.shop.plums.count_documents({})",
+            )
+            == "1"
+        )
