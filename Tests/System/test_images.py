@@ -47,10 +47,11 @@ def test_root_in_a_container_is_nobody_outside(deb):
         site.add(
             "one", image="traefik/whoami", env={"LD_PRELOAD": "/nowhere", "SECRET": 'a "b"\n$c'}, volumes=["/data"]
         )
-        site.add("two", image="traefik/whoami")
+        site.add("two", image="traefik/whoami", volumes=["/srv/scripts"])
         site.wait_live("one")
         site.wait_live("two")
         assert len(site.packed(machine)) == 1, "they share the image"
+        assert "run" in site.inside("two", "ls $STATE_DIRECTORY/volumes/srv/scripts"), "a volume may be a link"
         assert (
             site.inside("one", 'id -u; echo "$SECRET"; touch /etc/x && chown 33 /etc/x && stat -c %u /etc/x')
             == '0\na "b"\n$c\n33'
