@@ -8,7 +8,7 @@ import pytest
 from containers import IMAGES, WHOAMI, site_of
 from harness.dashboard import PORT
 from lab import FLOATING
-from node import BRAMBLE_OLD
+from node import BRAMBLE_OLD, NoAnswer
 
 VOLUME = ["--config.volume=/data"]
 
@@ -25,6 +25,10 @@ def test_one_node_pulls_and_a_rollback_needs_no_registry(deb):
         assert all("Version: one" in site.get("/whoami/", machine) for machine in site.machines)
         site.inside("whoami", "echo kept >/data/note; echo lost >/etc/note")
         assert site.inside("whoami", "ls /data", second) == "", "each node has its own volume"
+        copy = f"wget -qO- --post-data 'cat /data/note' http://{first.name}.internal:$COPY_PORT/cgi-bin/run"
+        assert site.inside("whoami", copy, second) == "kept", "the copies reach each other"
+        with pytest.raises(NoAnswer):
+            site.rack.http("/", address=first.address, port=first.status().report["apps"][0]["port"])
 
         assert "hasn't changed" in site.bramble("app", "update", "whoami")
         registry.push("whoami", WHOAMI, version="two", config=VOLUME)

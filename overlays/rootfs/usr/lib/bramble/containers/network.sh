@@ -11,17 +11,20 @@
 cluster_file=/var/lib/bramble/apps/cluster.network
 # From the range for benchmarks (RFC 2544), which no LAN uses.
 own_address=198.19.255.2 gateway=198.19.255.1 resolver=198.19.255.3
+# The nodes may have more addresses there than the file names. So the dashboard's and the containers' ports are closed in all of it.
+private='{ 10.0.0.0/8, 100.64.0.0/10, 172.16.0.0/12, 192.168.0.0/16 }'
 
 in_network() { nsenter --net="/proc/$holder/ns/net" "$@"; }
 
 # apply_cluster: writes the hosts file and the packet filter. `own_name`, if set, is the container and not its node.
+# With `copy_port`, the container reaches that port on the nodes, and only accepts connections from the nodes.
 apply_cluster() {
-    local kind first second octet='(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])' hosts='' addresses open='' closed=7380
+    local kind first second octet='(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])' hosts='' nodes=$gateway copies='' addresses open='' closed=7380
     local address="^$octet(\.$octet){3}\$"
     addresses=$(ip -json -4 address | jq --raw-output '[.[].addr_info[].local | select(startswith("127.") | not)] + ["0.0.0.0"] | join(",")')
     while read -r kind first second; do
         if [[ $kind = node && $first =~ ^[a-z0-9-]{1,63}$ && $second =~ $address ]]; then
-            addresses+=,$second
+            addresses+=,$second nodes+=,$second
             [ "$first.internal" = "${own_name:-}" ] || hosts+="$second $first.internal"$'\n'
         elif [[ $kind = address && $first =~ $address ]]; then
             addresses+=,$first
@@ -31,18 +34,24 @@ apply_cluster() {
     done < <(as_node head --bytes=64K "$cluster_file" 2>/dev/null)
     # In place, because it is a bind mount.
     printf '127.0.0.1 localhost\n%s %s\n%s' "$own_address" "${own_name:-bramble}" "$hosts" >"$runtime/hosts"
+    [ -z "${copy_port:-}" ] || open+=,$copy_port copies="
+    chain input {
+        type filter hook input priority 0
+        iif != lo ip saddr != { $nodes } tcp flags & (syn | ack) == syn reject with tcp reset
+    }"
     # Only a SYN is checked, so that replies to the nodes need no connection tracking.
     in_network nft --file - <<RULES
 flush ruleset
-table inet bramble {
+table inet bramble {$copies
     chain output {
         type filter hook output priority 0
         oif lo accept
         meta nfproto ipv6 reject
         tcp flags & (syn | ack) != syn accept
-        ip daddr { 10.0.0.0/8, 100.64.0.0/10, 172.16.0.0/12, 192.168.0.0/16 } tcp dport { $closed } reject with tcp reset
+        ip daddr $private tcp dport { $closed } reject with tcp reset
         ip daddr { $addresses } tcp dport { 0$open } accept
         ip daddr { $addresses } reject
+        ip daddr $private tcp dport 21000-21999 reject with tcp reset
         ip daddr { 169.254.0.0/16, 224.0.0.0/3 } reject
     }
 }

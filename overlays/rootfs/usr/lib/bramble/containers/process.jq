@@ -17,7 +17,7 @@ $image[0] as $image
   env: [
     {PATH: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}
       + ([$image.env[] | capture("\\A(?<key>[^=]+)=(?<value>.*)\\z"; "m")] | from_entries) + .env
-      + {PORT: $port, APP: $name, STATE_DIRECTORY: "/var/lib/bramble-app/\($name)"}
+      + {PORT: $port, COPY_PORT: $outside, APP: $name, STATE_DIRECTORY: "/var/lib/bramble-app/\($name)"}
     | to_entries[] | "\(.key)=\(.value)"
   ],
   cwd: (if .program == true then "/app" else $image.cwd end),
@@ -25,7 +25,7 @@ $image[0] as $image
   hostname: ((.hostname | strings | select(test("\\A[a-z0-9.-]{1,64}\\z"))) // $name),
   volumes: ([$image.volumes[], .volumes[]? | path] | unique),
   signal: (($image.signal | select(test("\\A[A-Z0-9+]{1,16}\\z"))) // "TERM"),
-  listen: (if .public == true then "0.0.0.0" else "127.0.0.1" end),
+  public: (.public == true),
   port: $port,
   program: (.program == true)
 }
