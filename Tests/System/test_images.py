@@ -218,6 +218,7 @@ def test_a_pull_and_a_rollout_go_on_without_their_node(deb):
         site.registry.bytes_per_second = 2e6
         site.add("web", image="nginx")
         site.rack.wait_until(lambda: site.image("web").get("done_bytes", 0) > 2e6, "the status shows the download")
+        assert "app_down" not in {item["code"] for item in site.first.status().report.get("conditions", [])}
         puller = next(machine for machine in site.machines if machine.name == site.image("web")["node"])
         site.rack.pull(puller)
         site.registry.bytes_per_second = None

@@ -1,4 +1,5 @@
 internal import Alerting
+internal import Containers
 internal import ControlAPI
 internal import Dashboard
 internal import FeatureKit
@@ -69,6 +70,10 @@ struct AppJob: AppSupervisor {
     func conditions(_ view: NodeView, at now: Instant) -> [Condition] {
         guard let node = view.node else { return [] }
         return monitor.snapshot.stoppedApps.map { AppConditions.stopped($0, on: node) }
-            + statuses(of: node, at: now).flatMap { AppConditions(app: $0).all }
+            + statuses(of: node, at: now).flatMap { app in
+                let containers = app.image == nil ? nil : context.jobs.first(ContainerJob.self)
+                let awaitsUpload = containers?.awaitsUpload(for: app.name, in: node.records) == true
+                return AppConditions(app: app, awaitsUpload: awaitsUpload).all
+            }
     }
 }

@@ -7,8 +7,15 @@ internal import Settings
 /// The conditions of one app.
 struct AppConditions {
     let app: AppStatus
+    /// Whether its image is only fetched once the owner publishes something.
+    let awaitsUpload: Bool
 
-    var all: [Condition] { [down ?? degraded, rejectedRelease, rejectedSettings, missing].compactMap { $0 } }
+    var all: [Condition] {
+        [awaitsImage ? nil : down ?? degraded, rejectedRelease, rejectedSettings, missing].compactMap { $0 }
+    }
+
+    /// A first download can take an hour. If it fails, the image has a condition of its own.
+    private var awaitsImage: Bool { app.image != nil && !awaitsUpload && copies.allSatisfy { $0.release == nil } }
 
     /// The condition of an app that has answered on this node, and no longer does.
     static func stopped(_ app: String, on node: NodeSnapshot) -> Condition {

@@ -1,4 +1,6 @@
+package import ClusterState
 package import ControlAPI
+package import Dashboard
 package import FeatureKit
 internal import Glibc
 internal import LinuxPlatform
@@ -66,6 +68,12 @@ package final class ContainerJob: Job, ProgramCompleter {
         let launch = ContainerLaunch(
             app, container, hasRun: directory.containerHasRun(release), node: context.node.view.configuration.node.name)
         return ProgramEnvironment(app, image: image, settings: (try? JSONCoding.string(launch)) ?? "")
+    }
+
+    /// Whether nothing happens about an app's image until the owner publishes a folder or a file.
+    package func awaitsUpload(for app: String, in records: SharedRecords) -> Bool {
+        records.value(ImageState.self, at: ImageState.key(of: app))?.isWaiting == true
+            && records.value(ImageActivity.self, at: ImageActivity.key(of: app)) == nil
     }
 
     /// Tells the owner why an app's container didn't answer in time.
