@@ -266,7 +266,7 @@ def test_an_older_node_passes_requests_on_and_leaves_the_release_alone(deb):
             machine.systemctl("restart", "bramble")
             site.rack.wait_formed()
         site.registry.push("whoami", WHOAMI)
-        site.add("shop", image="traefik/whoami", port=8080, env={"WHOAMI_PORT_NUMBER": "8080"}, start_timeout="20s")
+        site.add("shop", image="traefik/whoami", start_timeout="20s")
         site.wait_live("shop", [new])
         site.wait_for_condition("old_version", old.name)
         # After a start, it doesn't know yet that another node runs the release.

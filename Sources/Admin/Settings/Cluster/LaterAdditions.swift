@@ -26,7 +26,7 @@ public struct LaterAdditions: Sendable {
             // The fields of an account at another service only work together.
             if case .entry(let kind) = key.kind, ![.app, .sites, .service].contains(kind) { continue }
             guard let saved, case let merged = Self.merge(saved, into: current), merged != current else { continue }
-            keepingEdits.append(SettingEdit(key, to: merged.line))
+            keepingEdits.append(SettingEdit(key, to: ImageAppEncoding.encode(merged, at: key).line))
         }
     }
 
@@ -42,7 +42,7 @@ public struct LaterAdditions: Sendable {
 
     /// Parses a value; nil if it is missing or only states the default.
     private static func stated(_ value: String?, at key: SettingKey) -> TOMLNode? {
-        value.flatMap(LineParser.value).flatMap { $0 == key.definition?.defaultNode ?? .string("") ? nil : $0 }
+        ImageAppEncoding.decode(value, at: key).flatMap { $0 == key.definition?.defaultNode ?? .string("") ? nil : $0 }
     }
 
     /// Returns the part of `current` that `saved` lacks; nil if there is none.

@@ -13,7 +13,7 @@ extension SettingKey {
 
     /// Parses a stored value, without the fields that this version doesn't know; nil if it is missing or malformed.
     func known(_ value: String?) -> TOMLNode? {
-        guard let node = value.flatMap(LineParser.value) else { return nil }
+        guard let node = ImageAppEncoding.decode(value, at: self) else { return nil }
         guard case .entry(let kind) = kind else { return node }
         return node.fields.map { .table(kind.split($0).known) }
     }
@@ -21,8 +21,8 @@ extension SettingKey {
     /// Returns the text to store for `node`. It keeps the fields of `stored` that this version doesn't know.
     func value(_ node: TOMLNode, replacing stored: String?) -> String {
         guard case .entry(let kind) = kind, let fields = canonical(node).fields else { return canonical(node).line }
-        let unknown = kind.split(stored.flatMap(LineParser.value)?.fields ?? [:]).unknown
-        return TOMLNode.table(fields.merging(unknown) { new, _ in new }).line
+        let unknown = kind.split(ImageAppEncoding.decode(stored, at: self)?.fields ?? [:]).unknown
+        return ImageAppEncoding.encode(.table(fields.merging(unknown) { new, _ in new }), at: self).line
     }
 
     /// Whether `node` means the same as the stored value or, if there is none, as the default.

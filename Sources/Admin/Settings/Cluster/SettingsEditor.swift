@@ -37,7 +37,8 @@ public struct SettingsEditor: Sendable {
     public static func display(_ value: String?, of key: SettingKey) -> String {
         if key.isProtectedArea { return value == nil ? "public" : "private" }
         guard let value else { return key.definition?.defaultNode?.line ?? "none" }
-        return (LineParser.value(value).map { SecretMask.masking($0, of: key) } ?? SecretMask.node).line
+        let node = ImageAppEncoding.decode(value, at: key)
+        return (node.map { SecretMask.masking($0, of: key) } ?? SecretMask.node).line
     }
 
     /// Checks the settings that result from `edits` as a whole, and returns the new warnings. A value that was skipped

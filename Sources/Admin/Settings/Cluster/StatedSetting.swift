@@ -48,7 +48,7 @@ struct StatedSetting {
 
     /// The canonical values: one, or for a private path one more for each user.
     var values: SettingValues {
-        guard key.isProtection else { return [key: key.canonical(node).line] }
+        guard key.isProtection else { return [key: key.value(node, replacing: nil)] }
         var values = [key: SettingKey.protectedAreaValue]
         for (name, hash) in users { values[SettingKey(key.parts + ["users", name])] = hash.line }
         return values

@@ -25,6 +25,15 @@ final class ImageSupplier: Sendable {
     func release(for app: Configuration.App, upload: Manifest? = nil, isUpdate: Bool = false, report: Reporter)
         async throws(ImageFailure) -> ContainerRelease
     {
+        let release = try await assemble(for: app, upload: upload, isUpdate: isUpdate, report: report)
+        // An older node takes a release back unless another one runs it within `start_timeout`. Packing takes longer.
+        if await !NodeSurvey(context.peers).olderNodes.isEmpty { _ = try? await local.prepare(release.summary) }
+        return release
+    }
+
+    private func assemble(for app: Configuration.App, upload: Manifest?, isUpdate: Bool, report: Reporter)
+        async throws(ImageFailure) -> ContainerRelease
+    {
         let (settings, host) = (app.container, AppSite.host(of: app.name))
         var release: ContainerRelease
         if let archive = upload?.files[AppSite.imageArchiveName] {

@@ -1,0 +1,26 @@
+internal import ClusterState
+
+/// How the cluster stores an app that has an image, so that versions without images route its requests.
+///
+/// Those ignore fields that they don't know, but drop an app whose `port` is missing or the web server's. They would
+/// also take any program at the container's port for a copy of the app. So they get a port on which nothing listens.
+enum ImageAppEncoding {
+    private static let unusedPort = TOMLNode.integer(Int64(Configuration.Container.outsidePorts.lowerBound - 1))
+    private static let containerPortKey = "image_port"
+
+    /// Returns the stored form of a setting's value.
+    static func encode(_ node: TOMLNode, at key: SettingKey) -> TOMLNode {
+        guard case .entry(.app) = key.kind, var fields = node.fields, fields["image"] != nil else { return node }
+        fields[containerPortKey] = fields.updateValue(unusedPort, forKey: "port")
+        return .table(fields)
+    }
+
+    /// Parses the stored form; nil if it is missing or malformed. A port that an older node has set since then wins.
+    static func decode(_ value: String?, at key: SettingKey) -> TOMLNode? {
+        let node = value.flatMap(LineParser.value)
+        guard case .entry(.app) = key.kind, var fields = node?.fields, fields["image"] != nil else { return node }
+        let port = fields.removeValue(forKey: containerPortKey)
+        if fields["port"] == unusedPort { fields["port"] = port }
+        return .table(fields)
+    }
+}
