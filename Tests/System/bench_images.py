@@ -6,9 +6,8 @@ import subprocess
 import time
 from pathlib import Path
 
-from conftest import package
 from containers import Site, site_of
-from machine import Machine
+from machine import Machine, package
 from node import NoAnswer
 from registry import ADDRESS
 from registry_front import NAMES

@@ -1,6 +1,5 @@
 """What the system's tests share."""
 
-import glob
 import os
 import sys
 from pathlib import Path
@@ -12,15 +11,7 @@ sys.path[:0] = [HERE, os.path.join(os.path.dirname(HERE), "Lab")]
 
 from bounds import ends_within  # noqa: E402
 from computer import Computer  # noqa: E402
-from machine import ROOT, SYSTEM, Machine, Rack  # noqa: E402
-from node import PROJECT  # noqa: E402
-
-
-def package() -> str:
-    """The package for this machine's processor, and for the system of the machines."""
-    folder = "amd64" if SYSTEM == "root" else "host"
-    found = glob.glob(os.path.join(PROJECT, ".build", folder, "bramble_*.deb"))
-    return found[0] if found else ""
+from machine import ROOT, Machine, Rack, package  # noqa: E402
 
 
 def pytest_configure(config: pytest.Config) -> None:

@@ -4,7 +4,7 @@ import contextlib
 import json
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
+from typing import Any, cast
 
 import pytest
 from machine import ROOT, Machine, Rack
@@ -19,7 +19,7 @@ class Site:
 
     def __init__(self, rack: Rack, registry: Registry) -> None:
         self.rack, self.registry = rack, registry
-        self.machines: list[Machine] = rack.nodes
+        self.machines = cast(list[Machine], rack.nodes)
         self.first = self.machines[0]
 
     def bramble(self, *words: str) -> str:
@@ -73,7 +73,7 @@ class Site:
 
         def is_live() -> bool:
             report = machines[0].status().report
-            app = next((app for app in report.get("apps", []) if app["name"] == name), {})
+            app: dict[str, Any] = next((app for app in report.get("apps", []) if app["name"] == name), {})
             up = {
                 copy["name"]
                 for copy in app.get("copies", [])
@@ -109,18 +109,20 @@ class Site:
 def site_of(count: int, deb: str) -> Iterator[Site]:
     if Path(ROOT, "etc/debian_version").read_text().startswith("12."):
         pytest.skip("container images need Debian 13")
-    with Rack(count) as rack, Registry(rack) as registry:
+    rack = Rack(count)
+    with rack, Registry(rack) as registry:
+        site = Site(rack, registry)
         rack.boot()
-        for machine in rack.nodes:
+        for machine in site.machines:
             machine.allow_containers()
             registry.trust(machine)
             machine.write_configuration()
             machine.install(deb)
         rack.wait_formed()
         try:
-            yield Site(rack, registry)
+            yield site
         finally:
             units = ("--unit=bramble-app*", "--unit=bramble-p*", "--unit=bramble-image*")
             # pytest shows it after a failure.
-            for machine in rack.nodes:
+            for machine in site.machines:
                 print(machine.run("journalctl", "--output=cat", "--lines=60", *units).stdout)

@@ -5,6 +5,7 @@ the lab's, so the lab's watchdog ends it too, should its owner be killed.
 """
 
 import contextlib
+import glob
 import os
 import re
 import stat
@@ -21,6 +22,13 @@ ROOT = os.path.join(PROJECT, ".build", "system", SYSTEM)
 RUNTIME = re.findall(r"=> (.*)/libswiftCore\.so", subprocess.run(["ldd", BRAMBLE], capture_output=True, text=True, check=True).stdout) \
     if SYSTEM != "root" else []
 CAPABILITIES = "CAP_NET_ADMIN,CAP_NET_RAW,CAP_NET_BROADCAST,CAP_IPC_LOCK,CAP_SYS_NICE"
+
+
+def package() -> str:
+    """The package for this machine's processor, and for the system of the machines."""
+    folder = "amd64" if SYSTEM == "root" else "host"
+    found = glob.glob(os.path.join(PROJECT, ".build", folder, "bramble_*.deb"))
+    return found[0] if found else ""
 
 
 class Machine(Node):

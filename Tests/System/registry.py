@@ -15,24 +15,27 @@ from typing import Any, Literal
 
 import pytest
 from harness.certificates import make_certificate
-from machine import Machine, Rack
+from lab import Lab
+from machine import Machine
 from namespace import within
 from node import PROJECT
 from registry_front import BACKEND, NAMES, Front
 
 ADDRESS = "10.77.0.210"
+HOST = subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()
 OCI = "application/vnd.oci.image."
 Document = dict[str, Any]
 
 
 @functools.cache
-def built(image: str) -> Path:
+def built(image: str, processor: str = HOST) -> Path:
     """The OCI layout of one of `images`, built if needed. Skips the test if that needs the missing micromamba."""
-    done = subprocess.run([f"{PROJECT}/Tests/System/images", image], capture_output=True, text=True, check=False)
+    done = subprocess.run([f"{PROJECT}/Tests/System/images", image], capture_output=True, text=True, check=False,
+                          env=os.environ | {"ARCH": processor})
     if done.returncode == 3:
         pytest.skip(done.stderr.strip())
     assert done.returncode == 0, done.stderr
-    return Path(PROJECT, ".build/system/images", image)
+    return Path(PROJECT, ".build/system/images", processor, image)
 
 
 def run(*command: str | Path) -> None:
@@ -43,8 +46,8 @@ def run(*command: str | Path) -> None:
 class Layout:
     """A variant of a built image, whose files are symbolic links to the original's. umoci replaces files by rename."""
 
-    def __init__(self, image: str, path: Path, version: str, config: Sequence[str]) -> None:
-        self.path = shutil.copytree(built(image), path, copy_function=os.symlink)
+    def __init__(self, original: Path, path: Path, version: str, config: Sequence[str]) -> None:
+        self.path = shutil.copytree(original, path, copy_function=os.symlink)
         # Without a time in the history, the same arguments give the same digest.
         target = (f"--image={path}:latest", "--history.created=2026-01-01T00:00:00Z")
         if version:
@@ -85,6 +88,14 @@ class Layout:
         config = self.config | ({"architecture": architecture} if architecture else {})
         return self.add_manifest(config, self.manifest["layers"])
 
+    def add_original(self, original: Path) -> Document:
+        """The manifest of another built image, such as the same one for another processor."""
+        other = Layout(original, self.path / original.parent.name, "", ())
+        for layer in other.manifest["layers"]:
+            if not self.blob(layer).exists():
+                self.blob(layer).symlink_to(other.blob(layer))
+        return self.add_manifest(other.config, other.manifest["layers"])
+
     def add_attestation(self, subject: Document) -> Document:
         statement = self.add("application/vnd.in-toto+json", {"_type": "https://in-toto.io/Statement/v0.1"})
         rootfs = {"type": "layers", "diff_ids": [statement["digest"]]}
@@ -96,8 +107,8 @@ class Layout:
 class Registry(Front):
     """docker.io and ghcr.io for a rack, in a namespace of their own. Use it in a `with` statement, once for a rack."""
 
-    def __init__(self, rack: Rack) -> None:
-        self.rack = rack
+    def __init__(self, rack: Lab, processors: Sequence[str] = (HOST,)) -> None:
+        self.rack, self.processors = rack, processors
         self.folder = Path(rack.directory, "registry")
         self.folder.mkdir()
         rack._cable(f"{rack.prefix}-registry", "registry", int(ADDRESS.rpartition(".")[2]))
@@ -128,12 +139,16 @@ class Registry(Front):
         self.backend.kill()
         self.backend.wait()
 
-    def trust(self, machine: Machine) -> None:
-        """Makes a booted machine resolve the registries' names to the front, and trust its certificate authority."""
+    def additions(self) -> dict[str, str]:
+        """What a system needs appended to its files, to resolve the registries' names to the front and to trust it."""
         authority = (self.folder / "cert.pem").read_text()
-        for path, text in (("/etc/hosts", f"{ADDRESS} {' '.join(NAMES)}\n"),
-                           ("/usr/local/share/ca-certificates/registry.crt", authority),
-                           ("/etc/ssl/certs/ca-certificates.crt", authority)):
+        return {"/etc/hosts": f"{ADDRESS} {' '.join(NAMES)}\n",
+                "/usr/local/share/ca-certificates/registry.crt": authority,
+                "/etc/ssl/certs/ca-certificates.crt": authority}
+
+    def trust(self, machine: Machine) -> None:
+        """Makes these additions on a booted machine."""
+        for path, text in self.additions().items():
             with open(machine.path(path), "a", encoding="ascii") as file:
                 file.write(text)
 
@@ -142,15 +157,16 @@ class Registry(Front):
         """Publishes a built image under a full reference, such as docker.io/library/node:22. Returns the tag's digest.
 
         `version` goes into /version, in another layer. `config` has arguments for `umoci config`. `login`, as
-        user:token, makes the repository private. An index lists s390x, the image itself, and an attestation.
+        user:token, makes the repository private. An index lists s390x, the image for each processor, and an attestation.
         """
         repository, _, tag = reference.partition(":")
         with tempfile.TemporaryDirectory(dir=self.folder) as folder:
-            layout = Layout(image, Path(folder, "layout"), version, config)
+            layout = Layout(built(image, self.processors[0]), Path(folder, "layout"), version, config)
             top = layout.add_platform(architecture)
             manifests = [top]
             if index:
-                manifests = [layout.add_platform("s390x"), top, layout.add_attestation(top)]
+                others = [layout.add_original(built(image, processor)) for processor in self.processors[1:]]
+                manifests = [layout.add_platform("s390x"), top, *others, layout.add_attestation(top)]
                 kind = OCI + "index.v1+json"
                 top = layout.add(kind, {"schemaVersion": 2, "mediaType": kind, "manifests": manifests})
             self.logins[repository] = login
