@@ -58,7 +58,9 @@ let features: [Target] = [
     feature(
         "Telemetry", dependencies: ["Balancing", "VRRP"],
         pages: ["index.js", "chart.js", "list.js", "page.js", "traffic.js", "style.css"]),
-    feature("Containers", dependencies: ["Backups"], pages: ["index.js", "advice-rules.js", "card.js", "proposal.js"]),
+    feature(
+        "Containers", dependencies: ["Backups"],
+        pages: ["index.js", "advice-rules.js", "build.js", "card.js", "project.js", "proposal.js"]),
     feature(
         "Apps", dependencies: ["Containers", "Backups", "ReverseProxy", "Balancing"],
         pages: ["index.js", "advice-rules.js", "app.js", "page.js", "statistics.js"]),

@@ -2,6 +2,7 @@
 
 import json
 import re
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -9,7 +10,9 @@ from pathlib import Path
 import pytest
 from computer import Computer
 from containers import WHOAMI, site_of
+from deploy.hugo_releases import add_release, serving
 from harness.dashboard import expect, open_dashboard
+from harness.dashboard_uploads import choose, drop, make_folder, zipped
 from harness.gitea import Gitea
 from manual_steps import has
 from node import PROJECT
@@ -36,6 +39,23 @@ BLOG = {
     "Gemfile": 'gem "jekyll"\n',
     "_config.yml": "title: Plums\n",
     "index.html": "---\n---\n{{ site.title | upcase }}",
+}
+# The lab has no npm registry, so the project brings its own generator.
+VITE_PROJECT = {
+    "package.json": b'{"scripts": {"build": "vite build"}, "devDependencies": {"vite": "file:vite"}}',
+    "vite/package.json": b'{"name": "vite", "version": "6.0.0", "bin": "vite.js"}',
+    "vite/vite.js": b'#!/usr/bin/env node\nconst fs = require("fs"); fs.mkdirSync("dist");'
+    b'fs.writeFileSync("dist/index.html", fs.readFileSync(".title") + " at " + process.env.URL)',
+    "index.html": b'<script type="module" src="/main.ts"></script>',
+    "node_modules/vite/package.json": b"for another processor",
+    ".nvmrc": b"20",
+}
+HUGO_PROJECT = {
+    "go.mod": b"module example.org/blog\nrequire example.org/theme v0.0.0\nreplace example.org/theme => ./theme\n",
+    "hugo.toml": b'title = "Pears"\n[[module.imports]]\npath = "example.org/theme"\n',
+    "content/_index.md": b"",
+    "theme/go.mod": b"module example.org/theme\n",
+    "theme/layouts/index.html": b"{{ site.Title | upper }}",
 }
 
 
@@ -86,6 +106,59 @@ def test_a_lone_server_js_works_with_one_drop_and_one_click(deb, tmp_path):
         expect(dashboard.page.locator(".upload[data-state=done]")).to_contain_text("Your app is live", timeout=300_000)
         assert all(site.get("/server/", machine).startswith("Hello") for machine in site.machines)
         assert dashboard.findings("an app with an image") == []
+
+
+def build_and_publish(dashboard, generator):
+    box = dashboard.page.locator(".upload")
+    expect(box).to_contain_text(f"This looks like {generator}")
+    dashboard.button("Build and publish it").click()
+    expect(box).to_contain_text("Building your site")
+    expect(box).not_to_contain_text("Building your site", timeout=300_000)
+    return box
+
+
+@pytest.mark.longest(900)
+def test_the_dropped_sources_of_a_site_are_built(deb, tmp_path):
+    with site_of(1, deb) as site, open_dashboard(site.rack) as dashboard:
+        dashboard.go("sites")
+        project = make_folder(tmp_path / "shop", VITE_PROJECT)
+        drop(dashboard, project)
+        expect(build_and_publish(dashboard, "Vite")).to_contain_text("node:20")
+
+        site.registry.push("node", "docker.io/library/node:20")
+        dashboard.button("Choose other files").click()
+        drop(dashboard, project)
+        expect(build_and_publish(dashboard, "Vite").locator("pre")).to_contain_text("ENOENT")
+        assert dashboard.findings("a failed build") == []
+
+        site.registry.stop()
+        (project / ".title").write_text("Quinces")
+        dashboard.button("Choose other files").click()
+        choose(dashboard, project)
+        expect(build_and_publish(dashboard, "Vite")).to_contain_text("Your site is live")
+        assert site.get("/").startswith("Quinces at http://")
+
+
+@pytest.mark.longest(900)
+def test_a_zip_with_hugo_modules_is_built(deb, tmp_path):
+    if not shutil.which("micromamba"):
+        pytest.skip("a Hugo without Debian's libraries comes from conda-forge, and there is no micromamba")
+    command = ["micromamba", "create", "--quiet", "--yes", "--prefix", tmp_path / "hugo", "--channel", "conda-forge"]
+    subprocess.run([*command, "--no-deps", "hugo"], check=True)
+    source = Path(PROJECT, "Sources/Admin/Settings/Values/HugoVersion.swift").read_text()
+    version = ".".join(re.search(r"recent = .*\[(\d+), (\d+), (\d+)\]", source).groups())
+    add_release(tmp_path, version, (tmp_path / "hugo/bin/hugo").read_bytes())
+    with site_of(1, deb) as site, Gitea(site.rack) as gitea, serving(tmp_path, gitea) as url:
+        site.registry.push("golang", "docker.io/library/golang:1")
+        site.first.systemctl("set-environment", f"BRAMBLE_HUGO_RELEASES={url}")
+        site.first.systemctl("restart", "bramble")
+        site.rack.wait_formed()
+        (tmp_path / "blog.zip").write_bytes(zipped({f"blog/{name}": text for name, text in HUGO_PROJECT.items()}))
+        with open_dashboard(site.rack) as dashboard:
+            dashboard.go("sites")
+            drop(dashboard, tmp_path / "blog.zip")
+            expect(build_and_publish(dashboard, "Hugo with modules")).to_contain_text("Your site is live")
+        assert "PEARS" in site.get("/")
 
 
 def test_an_app_changes_between_a_program_and_an_image(deb):

@@ -18,7 +18,8 @@ package enum ContainersFeature: Feature {
     package static var pages: [String: [UInt8]] {
         [
             "index.js": PackageResources.index_js, "advice-rules.js": PackageResources.advice_rules_js,
-            "card.js": PackageResources.card_js, "proposal.js": PackageResources.proposal_js,
+            "build.js": PackageResources.build_js, "card.js": PackageResources.card_js,
+            "project.js": PackageResources.project_js, "proposal.js": PackageResources.proposal_js,
         ]
     }
 

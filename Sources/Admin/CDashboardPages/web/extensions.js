@@ -37,14 +37,17 @@
  */
 
 /**
- * What the drop box shows in place of an upload. `publish` sends the dropped files to an app.
- * @typedef {(actions: {publish: (app: string) => void, cancel: () => void}) => Child} Proposal
+ * What the drop box shows in place of an upload. `publish` sends the dropped files to an app, and `publishSite`
+ * publishes what `read` returns.
+ * @typedef {(actions: {publish: (app: string) => void, publishSite: (read: import("./upload.js").Reader) => void, cancel: () => void}) => Child} Proposal
  */
 /**
- * What the drop box of an app asks a feature.
+ * What the drop box asks a feature.
  * @typedef {object} ProgramDrops
  * @property {(source: import("./upload/sources.js").Source, app: string | undefined, signal: AbortSignal) => Promise<Proposal | undefined>} propose
  *   before the upload. Without `app`, the files are for a new one
+ * @property {(source: import("./upload/sources.js").Source, site: string | undefined, signal: AbortSignal) => Promise<Proposal | undefined>} proposeBuild
+ *   before the upload of a site
  * @property {(error: unknown, app: string) => Proposal | undefined} remedy for an upload that has failed
  * @property {(status: Status, app: string) => Child} progress while the node works on the upload
  */

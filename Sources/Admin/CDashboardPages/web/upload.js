@@ -14,6 +14,7 @@ import { publish } from "./upload/transfer.js";
 
 /** @typedef {import("./upload/sources.js").Source} Source */
 /** @typedef {import("./upload/transfer.js").Report} Report */
+/** @typedef {(signal: AbortSignal, onlog: (line: string) => void) => Source | Promise<Source>} Reader */
 /**
  * @typedef {object} Upload
  * @property {import("./upload/transfer.js").Target} target
@@ -22,6 +23,7 @@ import { publish } from "./upload/transfer.js";
  * @property {Set<string>} known the releases that were there before
  * @property {string} [previous] the app's release before
  * @property {Source} [source]
+ * @property {string} [logLine] the last line of the build that makes the source
  * @property {import("./extensions.js").Proposal} [proposal]
  * @property {{files?: number, bytes: number}} [sent]
  * @property {boolean} [wasRetried]
@@ -65,7 +67,7 @@ addEventListener("beforeunload", (event) => {
 
 /**
  * @param {string} key @param {Upload["target"]} target
- * @param {(signal: AbortSignal) => Source | Promise<Source>} read @param {Upload["sent"]} [sent] by an earlier attempt
+ * @param {Reader} read @param {Upload["sent"]} [sent] by an earlier attempt
  */
 async function run(key, target, read, sent) {
   const known = new Set(releasesOf(latest("status"), target).map(identity));
@@ -83,10 +85,17 @@ async function run(key, target, read, sent) {
   notify();
   announce("Publishing.");
   try {
-    upload.source = await read(upload.controller.signal);
-    if ((target.app || target.isNewApp) && !target.skipsOffer) upload.proposal = await programDrops()?.propose(upload.source, target.app, upload.controller.signal);
+    const { signal } = upload.controller;
+    upload.source = await read(signal, (line) => {
+      upload.logLine = line;
+      notify();
+    });
+    if (!target.skipsProposal) {
+      const drops = programDrops();
+      upload.proposal = await (target.app || target.isNewApp ? drops?.propose(upload.source, target.app, signal) : drops?.proposeBuild(upload.source, target.site, signal));
+    }
     if (upload.proposal || target.isNewApp) return void notify();
-    upload.report = await publish(upload.source, target, onprogress, upload.controller.signal);
+    upload.report = await publish(upload.source, target, onprogress, signal);
     upload.source = undefined;
   } catch (error) {
     if (isAbort(error)) return;
@@ -113,7 +122,7 @@ export function publisher({ site, app, isNewApp, title, allowsDraft, onpublished
   let frame = 0;
 
   const isBusy = () => [uploads.get(key)].some((upload) => upload && isRunning(upload));
-  /** @param {Parameters<typeof run>[2]} read */
+  /** @param {Reader} read */
   const start = (read) => run(key, { site, app, isNewApp, draft: isDraft, ask: !app, serverCode: "ask", checksPasswords: true }, read);
 
   /** @param {DragEvent} event */
@@ -153,10 +162,10 @@ export function publisher({ site, app, isNewApp, title, allowsDraft, onpublished
     /** @param {string} name */
     function publish(name) {
       if (!source) return;
-      run(`app ${name}`, { ...target, app: name, isNewApp: false, skipsOffer: true }, () => source);
+      run(`app ${name}`, { ...target, app: name, isNewApp: false, skipsProposal: true }, () => source);
       if (isNewApp && !signal.aborted) navigate(href("apps", name));
     }
-    return proposal({ publish, cancel: reset });
+    return proposal({ publish, publishSite: (read) => run(key, { ...target, skipsProposal: true }, read), cancel: reset });
   }
 
   function invitationTexts() {
@@ -195,21 +204,25 @@ export function publisher({ site, app, isNewApp, title, allowsDraft, onpublished
       ? error.message.replace(/(?<=\.) ((If it's|To publish these) .*$|To make that your start page, add \S+ to the URL\.)/g, "")
       : errorMessage(error).replace(/Check that the command[^.]*/, "Pack it again");
     const found = offers(/** @type {{startPages?: string[]}} */ (error).startPages ?? [], context);
+    const { log } = /** @type {{log?: string}} */ (error);
     const mayRetry = source && error instanceof APIError && error.status !== 422;
     const retry = () => answer({ force: isIncomplete || target.force });
     return [
       h("span", { class: ["tile large", isIncomplete ? "warn" : "bad"] }, icon(isIncomplete ? "warning" : "error")),
       h("p", { class: "state-title" }, isIncomplete ? "Is this the right folder?" : "This wasn't published"),
       h("p", { class: "quiet", role: "alert" }, advice(format.sentence(text))),
+      log && h("pre", { class: "build-log", tabindex: 0 }, log),
       found.length > 0 && row(...found),
       row(button("Choose other files", { kind: found.length > 0 ? undefined : "primary", onclick: reset }), mayRetry && button(isIncomplete ? "Publish anyway" : "Try again", { onclick: retry })),
     ];
   }
 
   /** @param {Upload} upload */
-  const working = ({ source, progress, target, known }) => [
-    h("p", { class: "state-title" }, source ? `Publishing “${source.name}”` : "Publishing"),
-    steps(progress, releasesOf(latest("status"), target).find((release) => !known.has(identity(release)))),
+  const working = ({ source, logLine, progress, target, known }) => [
+    h("p", { class: "state-title" }, source ? `Publishing “${source.name}”` : logLine === undefined ? "Publishing" : "Building your site"),
+    source || logLine === undefined
+      ? steps(progress, releasesOf(latest("status"), target).find((release) => !known.has(identity(release))))
+      : [h("span", { class: "spinner" }), h("p", { class: "quiet" }, "The first time can take many minutes. Keep this tab open."), h("pre", { class: "build-log" }, logLine.slice(0, 200))],
     app && progress.step === "copy" && programDrops()?.progress(latest("status"), app),
     // From the last step on, the nodes carry on by themselves.
     progress.step !== "copy" && button("Cancel", { onclick: reset }),

@@ -62,6 +62,17 @@ extension Route {
             handler: { try .json(await handler($0)) })
     }
 
+    /// Declares a `POST` route that takes bytes and returns bytes.
+    package static func conversion(
+        _ path: String, scope: Scope, summary: String, query: [QueryParameter],
+        handler: @escaping @Sendable (Call) async throws -> Reply
+    ) -> Route {
+        let bytes = Content.bytes(mediaType: "application/octet-stream")
+        return Route(
+            method: .post, path: path, scope: scope, summary: summary, query: query, request: bytes, response: bytes,
+            handler: handler)
+    }
+
     /// Declares a `GET` route that returns bytes. The handler throws its errors before it returns `Reply.stream`.
     package static func download(
         _ path: String, scope: Scope, summary: String, query: [QueryParameter] = [], produces mediaType: String,

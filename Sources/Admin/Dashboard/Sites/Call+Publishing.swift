@@ -4,7 +4,7 @@ package import Wire
 
 extension Call {
     /// The host of the parameter `site`; nil for the main site. It is never the pseudo host of a program.
-    var site: HostName? {
+    package var site: HostName? {
         get throws(APIError) {
             guard case .site(let host) = try publishTarget, host.flatMap(AppSite.app) == nil else {
                 throw .invalid("\"site\" must be the name of a host, such as blog.example.org.")

@@ -15,14 +15,16 @@ struct HelperSocket: Sendable {
         (self.unit, path) = (unit, getenv(variable).map { String(cString: $0) })
     }
 
+    /// Starts the script. Releasing the connection ends it.
+    func connect() throws(ImageFailure) -> HelperConnection {
+        if let problem = ContainerTools.problem { throw ImageFailure(problem, isTransient: true) }
+        do throws(SystemError) { return try HelperConnection(path: path ?? "") } catch { throw .helper(unit, error) }
+    }
+
     /// Connects, and runs `body` on a thread of its own. Cancelling the task ends the script. Its unit has a time limit.
     func call<Value: Sendable>(_ body: @Sendable (HelperConnection) throws -> Value) async throws(ImageFailure) -> Value
     {
-        if let problem = ContainerTools.problem { throw ImageFailure(problem, isTransient: true) }
-        let connection: HelperConnection
-        do throws(SystemError) { connection = try HelperConnection(path: path ?? "") } catch {
-            throw .helper(unit, error)
-        }
+        let connection = try connect()
         let result = await connection.perform(threadName: "bramble-image") { Result { try body(connection) } }
         if Task.isCancelled { throw .cancelled }
         do { return try result.get().get() } catch let error as SystemError { throw .helper(unit, error) } catch {

@@ -16,7 +16,7 @@ package import Wire
 package final class ContainerJob: Job, ProgramCompleter {
     private let context: any FeatureContext
     private let supplier: ImageSupplier
-    /// Counts the changes of the settings.
+    /// Counts the changes of the images for builds.
     private let changes = LatestValue(0)
 
     private var local: LocalImages { supplier.local }
@@ -43,6 +43,10 @@ package final class ContainerJob: Job, ProgramCompleter {
             },
         ]
     }
+
+    package var routes: [Route] { [ProjectBuild.route(context, containers: self)] }
+
+    package func stateKeys(in configuration: Configuration) -> [String] { [UploadImages.key] }
 
     // MARK: - For apps
 
@@ -125,14 +129,27 @@ package final class ContainerJob: Job, ProgramCompleter {
 
     /// Makes an image ready for a build on this node. If the cluster lacks it, it is downloaded and given to all nodes.
     package func prepareBuildImage(_ name: String) async throws(ImageFailure) -> (id: ObjectID, socket: String) {
+        (try await prepareBuildImage(name) { _ in }, HelperSocket.build.path ?? "")
+    }
+
+    /// The same for a project that is uploaded, whose image no setting names.
+    func prepareUploadImage(_ name: String, report: ImageSupplier.Reporter) async throws(ImageFailure) -> ObjectID {
+        await context.node.setValue(UploadImages(context.node.records).adding(name), at: UploadImages.key)
+        changes.update { $0 += 1 }
+        return try await prepareBuildImage(name, report: report)
+    }
+
+    private func prepareBuildImage(_ name: String, report: ImageSupplier.Reporter) async throws(ImageFailure)
+        -> ObjectID
+    {
         let host = Self.host(ofBuildImage: name)
         let isNew = context.node.view.node?.site.currentEdition(of: host) == nil
         if isNew { try supplier.requirePublishable(at: host) }
-        let release = try await supplier.image(name, preferring: host) { _ in }
+        let release = try await supplier.image(name, preferring: host, report: report)
         if isNew {
             try await supplier.publish(release, at: host, origin: "image \(name)")
         }
-        return (try await local.prepare(release.summary), HelperSocket.build.path ?? "")
+        return try await local.prepare(release.summary)
     }
 
     private static func host(ofBuildImage name: String) -> HostName? {
@@ -142,7 +159,7 @@ package final class ContainerJob: Job, ProgramCompleter {
 
     private func buildImages(in configuration: Configuration) -> [String] {
         let others = context.jobs.flatMap { ($0 as? any BuildImageUser)?.buildImages(in: configuration) ?? [] }
-        return (others + [configuration.git.image]).filter { !$0.isEmpty }
+        return (others + [configuration.git.image] + UploadImages(context.node.records).names).filter { !$0.isEmpty }
     }
 
     // MARK: - Upkeep
@@ -154,7 +171,9 @@ package final class ContainerJob: Job, ProgramCompleter {
             repeat {
                 // Another home may have build images that this one never named.
                 let named = buildImages(in: context.node.view.configuration).map(Self.host(ofBuildImage:))
-                for case let host? in builds where !named.contains(host) {
+                builds += UploadImages(context.node.records).expiredNames.map(Self.host(ofBuildImage:))
+                for case let host? in builds
+                where !named.contains(host) && context.node.view.node?.site.currentEdition(of: host) != nil {
                     _ = await context.operations.execute(RemoveSite(site: host), as: .root)
                 }
                 builds = named

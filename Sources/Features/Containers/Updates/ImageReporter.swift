@@ -19,6 +19,8 @@ struct ImageReporter: Job {
 
     private struct Recognition: Codable {
         let recipe: ProjectRecipe?
+        /// Whether this node can run images.
+        let supported: Bool
     }
 
     let context: any FeatureContext
@@ -73,7 +75,9 @@ struct ImageReporter: Job {
                 .post, "/api/projects/recognize", scope: .admin,
                 summary: "Proposes an image and commands for a project, given its top-level files.", body: Project.self,
                 maxBodySize: 1 << 20, returns: Recognition.self
-            ) { _, project in Recognition(recipe: ProjectRecipe.recognize(project.files)) }
+            ) { _, project in
+                Recognition(recipe: ProjectRecipe.recognize(project.files), supported: ContainerJob.isSupported)
+            }
         ]
     }
 

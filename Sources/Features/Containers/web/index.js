@@ -1,6 +1,7 @@
 // What container images add to the dashboard.
 import { register } from "../../extensions.js";
 import { advice } from "./advice-rules.js";
+import { proposeBuild } from "./build.js";
 import { appCards, progress } from "./card.js";
 import { propose, remedy } from "./proposal.js";
 
@@ -27,5 +28,5 @@ register({
     },
   },
   appCards,
-  programDrops: { propose, remedy, progress },
+  programDrops: { propose, proposeBuild, remedy, progress },
 });

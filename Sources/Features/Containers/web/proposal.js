@@ -1,64 +1,19 @@
 // Proposes an image for dropped files, and saves it in the settings with one click.
-import { APIError, api } from "../../api.js";
+import { APIError } from "../../api.js";
 import { findApp } from "../../app-state.js";
 import { entryPath, nameFrom, unusedName } from "../../pages/settings/entries.js";
 import { unusedPort } from "../../pages/settings/entry-forms.js";
 import { loadSettings, saveSettings } from "../../pages/settings/save.js";
 import { href } from "../../router.js";
 import { latest } from "../../stream.js";
-import { button, h, icon, isAbort, row } from "../../ui/index.js";
-import { rootOf } from "../../upload/sources.js";
-import { listZip, unzipper } from "../../upload/zip.js";
+import { button, h, isAbort } from "../../ui/index.js";
 import { waitForStatus } from "./card.js";
+import { filesOf, question, recognize } from "./project.js";
 
 /** @typedef {import("../../extensions.js").Proposal} Proposal */
 /** @typedef {import("../../ui/dom.js").Child} Child */
-/** @typedef {import("../../upload/sources.js").Entry} Entry */
 /** @typedef {import("../../upload/sources.js").Source} Source */
 /** @typedef {{image?: string, command?: string, build?: string, port?: number}} Fields of an [[app]] */
-/** @typedef {Fields & {name: string, kind: "app" | "site"}} Recipe */
-
-/** The files whose text the node needs, and the limits of its request. */
-const telling = /^(package\.json|Gemfile|requirements\.txt|Procfile|.*\.csproj|\.nvmrc|(server|app|index|main)\.(m?js|py))$/;
-const [maxNames, maxText, maxBytes] = [200, 64_000, 500_000];
-
-/**
- * The files and folders at the top, as the node will unpack them; undefined for an archive that can't be listed.
- * @param {Source} source
- */
-async function topLevel({ archive, entries }) {
-  const listed = archive ? /\.zip$/i.test(archive.name) && (await listZip(archive).catch(() => undefined)) : entries;
-  if (!listed) return;
-  const files = listed.map((entry) => ({ ...entry, path: entry.path.replace(/^\.\//, "") })).filter(({ path }) => !path.startsWith("__MACOSX/"));
-  const root = rootOf(files);
-  return new Map(files.map((entry) => [entry.path.slice(root.length).replace(/\/.*/s, "/"), entry]));
-}
-
-/** @param {Entry} entry */
-async function textOf({ blob, size, zip }) {
-  if (zip && size > 16 * maxText) return "";
-  const content = zip ? await new Response(await unzipper(blob, [zip])(zip)).blob() : blob;
-  return content.slice(0, maxText).text();
-}
-
-/** @param {Map<string, Entry>} top @param {AbortSignal} signal @returns {Promise<Recipe | undefined>} */
-async function recognize(top, signal) {
-  const chosen = [...top].sort(([a], [b]) => Number(telling.test(b)) - Number(telling.test(a))).slice(0, maxNames);
-  const files = Object.fromEntries(chosen.map(([name]) => [name, ""]));
-  for (const [name, entry] of chosen.filter(([name]) => telling.test(name))) {
-    files[name] = await textOf(entry).catch(() => "");
-    if (new Blob([JSON.stringify(files)]).size > maxBytes) files[name] = "";
-  }
-  return (await api.post("/api/projects/recognize", { files }, { retry: true, timeout: 10_000, signal })).recipe;
-}
-
-/** @param {string} title @param {Child} text @param {() => void} cancel @param {Child} [action] */
-const question = (title, text, cancel, action) => [
-  h("span", { class: "tile large accent" }, icon("box")),
-  h("p", { class: "state-title" }, title),
-  h("p", { class: "quiet", role: "alert" }, text),
-  row(action, button("Cancel", { onclick: cancel })),
-];
 
 /**
  * A proposal whose button saves the settings of an app, and then publishes the files.
@@ -98,13 +53,13 @@ function newName({ name, folder }) {
 /** @type {import("../../extensions.js").ProgramDrops["propose"]} */
 export const propose = async (source, app, signal) => {
   if (findApp(latest("status"), app)?.image) return;
-  const top = await topLevel(source);
-  const needsImage = top && !top.has("run");
+  const files = await filesOf(source);
+  const needsImage = files && !files.some(({ path }) => path === "run");
   // An app that exists gets the files in any case, and the node says what they lack.
-  const recipe = needsImage ? await recognize(top, signal).catch((error) => (app && !isAbort(error) ? undefined : Promise.reject(error))) : undefined;
+  const { recipe } = (needsImage && (await recognize(files, signal).catch((error) => (app && !isAbort(error) ? undefined : Promise.reject(error))))) || {};
   if (recipe?.kind === "site") {
-    const text = "It's a site, not an app. Put it into a repository, and follow that on the Sites page. Bramble then builds it with each push.";
-    return ({ cancel }) => question(`This looks like ${recipe.name}`, text, cancel, button("Follow a repository", { kind: "primary", href: href("sites") }));
+    const text = "It's a site, not an app. Drop it on the Sites page, and Bramble builds it.";
+    return ({ cancel }) => question(`This looks like ${recipe.name}`, text, cancel, button("Go to Sites", { kind: "primary", href: href("sites") }));
   }
   const name = app ?? newName(source);
   const [label, place] = app ? ["Run it", ""] : ["Add and run it", ` Visitors will find it at /${name}.`];

@@ -4,7 +4,10 @@
  * A file. For one in a zip, `blob` is the whole zip.
  * @typedef {{path: string, blob: Blob, size: number, zip?: import("./zip.js").ZipEntry}} Entry
  */
-/** @typedef {{name: string, folder?: string, archive?: File, entries?: Entry[]}} Source `folder` is missing for loose files */
+/**
+ * `folder` is missing for loose files. `withHidden` reads the files again, as a build needs them.
+ * @typedef {{name: string, folder?: string, archive?: File, entries?: Entry[], withHidden?: () => Source | Promise<Source>}} Source
+ */
 /** @typedef {(name: string) => boolean} Filter whether a file or folder is left out */
 
 export const archiveExtensions = [".zip", ".tar", ".tgz", ".gz", ".bz2", ".xz", ".zst"];
@@ -21,6 +24,8 @@ export const isHidden = (name) => name.startsWith(".") && ![".well-known", ".hta
  * @type {Filter}
  */
 export const isVersionControl = (name) => [".git", ".hg", ".svn"].includes(name);
+/** @type {Filter} */
+const isNotSource = (name) => isVersionControl(name) || ["node_modules", ".cache", ".venv"].includes(name);
 
 /**
  * These don't count towards the limit here, because they may never be sent.
@@ -79,7 +84,7 @@ export function fromFiles(files, isLeftOut) {
     return path.split("/").some(isLeftOut) ? [] : entry(path, file);
   });
   checkCount(entries.filter(({ path }) => !isPackage(path)).length);
-  return { name: folder || `${files[0].name}${files.length > 1 ? " and more" : ""}`, folder, entries };
+  return { name: folder || `${files[0].name}${files.length > 1 ? " and more" : ""}`, folder, entries, withHidden: () => fromFiles(files, isNotSource) };
 }
 
 /**
@@ -89,7 +94,11 @@ export function fromFiles(files, isLeftOut) {
  */
 export async function fromDrop(transfer, isLeftOut, signal) {
   const roots = [...transfer.items].flatMap((item) => item.webkitGetAsEntry() ?? []);
-  if (!roots.some((root) => root.isDirectory)) return fromFiles([...transfer.files], isLeftOut);
+  return roots.some((root) => root.isDirectory) ? fromFolders(roots, isLeftOut, signal) : fromFiles([...transfer.files], isLeftOut);
+}
+
+/** @param {FileSystemEntry[]} roots @param {Filter} isLeftOut @param {AbortSignal} signal @returns {Promise<Source>} */
+async function fromFolders(roots, isLeftOut, signal) {
   /** @type {Entry[]} */
   const entries = [];
   let count = 0;
@@ -111,5 +120,6 @@ export async function fromDrop(transfer, isLeftOut, signal) {
   }
   for (const root of roots) await visit(root, roots.length === 1 ? "" : root.name);
   signal.throwIfAborted();
-  return roots.length === 1 ? { name: roots[0].name, folder: roots[0].name, entries } : { name: `${roots[0].name} and more`, entries };
+  const names = roots.length === 1 ? { name: roots[0].name, folder: roots[0].name } : { name: `${roots[0].name} and more` };
+  return { ...names, entries, withHidden: () => fromFolders(roots, isNotSource, signal) };
 }

@@ -11,7 +11,7 @@ import { listZip, partOfZip } from "./zip.js";
 /**
  * With `addTo`, the files go into that folder of the live site. With `ask`, the node refuses what looks like a part of it.
  * With `isNewApp`, nothing is published: a feature proposes an app for the files.
- * @typedef {{site?: string, app?: string, isNewApp?: boolean, draft?: boolean, force?: boolean, ask?: boolean, addTo?: string, startPage?: string, skipsOffer?: boolean, checksPasswords?: boolean, serverCode?: "ask" | "omit" | "publish"}} Target
+ * @typedef {{site?: string, app?: string, isNewApp?: boolean, draft?: boolean, force?: boolean, ask?: boolean, addTo?: string, startPage?: string, skipsOffer?: boolean, skipsProposal?: boolean, checksPasswords?: boolean, serverCode?: "ask" | "omit" | "publish"}} Target
  */
 /**
  * @typedef {object} Progress
@@ -49,7 +49,7 @@ const listed = ({ path }) => path.replaceAll("\\", "\\\\").replaceAll("\n", "\\n
  * Browsers don't tell which files are executable. Scripts and Linux programs are.
  * @param {Entry} entry
  */
-async function withMode({ path, blob }) {
+export async function withMode({ path, blob }) {
   const start = await blob.slice(0, 4).text();
   return { path, blob, isExecutable: start.startsWith("#!") || start === "\x7fELF" };
 }
