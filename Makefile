@@ -254,7 +254,7 @@ test-dist: setup-dist ## `make dist` with stand-ins for Raspberry Pi's packages,
 # The image of another commit will not do, unless it is named: IMAGE=file.
 IS_IMAGE = [ -n "$(IMAGE)" ] || [ -e ".build/arm64/bramble-$$(image/version . | tr '~' -)-arm64.img" ]
 
-card-test: setup-qemu build ## the image, on computers that QEMU plays (SHORT=1; ARGS="-k panic": some of the tests)
+card-test: setup-system setup-qemu build ## the image, on computers that QEMU plays (SHORT=1; ARGS="-k panic": some of the tests)
 	@.ci/setup-tools browser
 	@$(IS_IMAGE) || $(MAKE) --no-print-directory image
 	@SWIFT="$(SWIFT)" SHORT="$(SHORT)" PYTEST_ADDOPTS="$(ARGS)" Tests/run cards
