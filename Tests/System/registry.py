@@ -157,7 +157,7 @@ class Registry(Front):
         """Publishes a built image under a full reference, such as docker.io/library/node:22. Returns the tag's digest.
 
         `version` goes into /version, in another layer. `config` has arguments for `umoci config`. `login`, as
-        user:token, makes the repository private. An index lists s390x, the image for each processor, and an attestation.
+        user:token, makes the repository private. An index lists s390x, each processor, and an attestation.
         """
         repository, _, tag = reference.partition(":")
         with tempfile.TemporaryDirectory(dir=self.folder) as folder:

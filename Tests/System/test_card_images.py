@@ -94,7 +94,7 @@ def test_a_dropped_server_and_a_pushed_blog_survive_power_cuts(tmp_path, monkeyp
             drop(dashboard, make_folder(tmp_path / "hello", {"server.js": SERVER.replace(b"VERSION", b"Two")}))
             expect(dashboard.page.locator(".upload")).to_contain_text("Your app is starting")
             started = victim.run("cat /run/bramble-apps/hello.env")
-            bench.wait_until(lambda: victim.run("cat /run/bramble-apps/hello.env") != started, "its turn has come", BOOT)
+            bench.wait_until(lambda: victim.run("cat /run/bramble-apps/hello.env") != started, "it restarts", BOOT)
             victim.kill()
             for guest in (holder, bystander):
                 bench.wait_until(lambda guest=guest: runs(guest, "/hello/", "Two", "hello"), "the rest go on", BOOT)
@@ -145,12 +145,13 @@ def test_each_home_gets_the_image_for_its_processor(deb):
         code = json.loads(bramble("home", "invite", "parents", "--address", server.address, "--json"))["code"]
         succeed(card, f"bramble home join {code} --yes")
         bench.wait_until(
-            lambda: any(home.get("reachable") and home["name"] == "parents" for home in server.status().report["homes"]),
+            lambda: any(it.get("reachable") and it["name"] == "parents" for it in server.status().report["homes"]),
             "the homes are linked",
             BOOT,
         )
-        bramble("config", "set", "app.web", '{ path = "/web", strip = true, image = "traefik/whoami", start_timeout = "5min" }')
-        bench.wait_until(lambda: runs(card, "/web/", "Hostname: web", "web"), "the card runs it without a registry", BOOT)
+        app = '{ path = "/web", strip = true, image = "traefik/whoami", start_timeout = "5min" }'
+        bramble("config", "set", "app.web", app)
+        bench.wait_until(lambda: runs(card, "/web/", "Hostname: web", "web"), "it runs without a registry", BOOT)
         bench.wait_until(lambda: bench.http("/web/", address=server.address).status == 200, "the server runs it")
         packed = card.run(f"ls {IMAGES}").split() + server.run("ls", IMAGES).stdout.split()
         assert len(set(packed)) == len(packed) == 2
