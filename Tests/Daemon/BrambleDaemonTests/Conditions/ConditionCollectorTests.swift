@@ -188,7 +188,7 @@ struct ConditionCollectorTests {
     @Test func apps() {
         var app = AppStatus(name: "shop", routes: [], port: 1, upstreams: [])
         app.unconfiguredNodes = ["elm"]
-        #expect(AppConditions(app: app).all.map(\.code) == [.appMissing])
+        #expect(AppConditions(app: app, awaitsUpload: false).all.map(\.code) == [.appMissing])
     }
 
     @Test func aWarningOfAnOlderDaemonCounts() {
