@@ -85,6 +85,9 @@ class Machine(Node):
         os.mknod(self.path("/dev/loop-control"), stat.S_IFCHR | 0o600, os.makedev(10, 237))
         for number in range(256):
             os.mknod(self.path(f"/dev/loop{number}"), stat.S_IFBLK | 0o600, os.makedev(7, number))
+        # Only recent kernels can map IDs on the machine's root, which is an overlay.
+        self.run("sh", "-ec", "mount --mkdir -t tmpfs disk /run/disk; cp -a /var/lib/. /run/disk; mount --bind /run/disk /var/lib",
+                 check=True)
         # A user namespace may mount proc or sysfs only if a mount of it is fully visible. systemd-nspawn covers parts of its own.
         self.run("sh", "-ec", "mkdir -m 700 /run/visible; for type in proc sysfs; do mount --mkdir -t $type $type /run/visible/$type; done",
                  check=True)
