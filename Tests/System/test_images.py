@@ -162,6 +162,22 @@ def test_a_node_that_cannot_unpack_says_so_and_tries_again(deb):
         site.wait_live("shop")
 
 
+def test_a_file_system_that_cannot_map_ids_is_named_and_a_read_only_card_runs_its_apps(deb):
+    with site_of(1, deb) as site:
+        site.registry.push("whoami", WHOAMI)
+        for folder in ("/var/lib/private", "/var/lib/bramble/apps"):
+            site.first.run("mount", "--mkdir", "-t", "ramfs", "card", folder, check=True)
+        site.first.run("chown", "bramble:", "/var/lib/bramble/apps", check=True)
+        site.add("shop", image="traefik/whoami")
+        log = ("journalctl", "--unit=bramble-app@shop")
+        site.rack.wait_until(lambda: "can't map user IDs" in site.first.run(*log).stdout, "the log has the cause", 120)
+
+        # What mount-data leaves if the card can't be written.
+        site.first.run("mkdir", "-p", "/run/bramble-root/data/upper", check=True)
+        site.bramble("app", "publish", "shop", site.folder("shop", {"price": "7"}))
+        assert site.inside("shop", "cat /app/price; echo . >$STATE_DIRECTORY/new; cat $STATE_DIRECTORY/new") == "7."
+
+
 @pytest.mark.parametrize("kind", ["docker", "oci"])
 def test_an_image_comes_from_a_file(deb, kind):
     with site_of(1, deb) as site:
