@@ -1,4 +1,5 @@
 // What an app's status means. A copy is the app on one Pi, or a backup server outside the cluster.
+import { siteURL } from "./site-url.js";
 import { badge, format } from "./ui/index.js";
 
 /** @typedef {Record<string, number>} Traffic the fields of `bramble app status --json`; those without a value are absent */
@@ -85,6 +86,15 @@ export function stateBadge(app) {
   if (isNew(app)) return badge("Not running");
   if (copies.every((copy) => copy.state === "down")) return badge("Down", "bad", "error");
   return badge(`Up on ${up} of ${copies.length}`, up === copies.length ? "good" : "warn");
+}
+
+/**
+ * The address of the first of an app's places that has no wildcard.
+ * @param {App | undefined} app
+ */
+export function appURL(app) {
+  const [place, host, path] = app?.places.map((text) => /^([\w.-]*)(\/[^\s*]*)?$/.exec(text)).find(Boolean) ?? [];
+  return place && siteURL(host || undefined, path);
 }
 
 /** @param {number | undefined} value @param {(value: number) => string} text */

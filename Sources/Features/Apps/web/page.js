@@ -1,5 +1,5 @@
 // Apps and services: the list, or one app with its tabs.
-import { currentFigures, findApp, servicePort, stateBadge } from "../../app-state.js";
+import { appURL, currentFigures, findApp, servicePort, stateBadge } from "../../app-state.js";
 import { featureAppCards, programDrops, provided } from "../../extensions.js";
 import { editEntry } from "../../pages/settings/entries.js";
 import { entryForms } from "../../pages/settings/entry-forms.js";
@@ -111,7 +111,8 @@ export function show({ root, path: [name, tab], signal }) {
     const port = servicePort(app);
     const edit = button("Edit", { small: true, onclick: () => (port ? editEntry(entryForms.service, port) : editEntry(entry, name)) });
     const remove = button(port ? "Remove the service" : "Remove the app", { small: true, icon: "trash", onclick: () => removeApp(name, port) });
-    const actions = [stateBadge(app), session.isAdmin && [edit, remove]];
+    const url = appURL(app);
+    const actions = [stateBadge(app), url && button("Open the app", { small: true, icon: "external", href: url }), session.isAdmin && [edit, remove]];
     update(root, pageHeader(name, { back, text: places(app) + limit, actions }), tabs("Parts of the app", items), view(app, status.cluster.members));
   }
 

@@ -1,6 +1,6 @@
 // What the box shows once an upload is published. For an app, that follows the rollout.
 import { advice } from "../advice.js";
-import { findApp, rolloutOf } from "../app-state.js";
+import { appURL, findApp, rolloutOf } from "../app-state.js";
 import { href } from "../router.js";
 import { liveURL, siteURL } from "../site-url.js";
 import { latest } from "../stream.js";
@@ -46,12 +46,17 @@ export function appResult(upload, report, again) {
       : state === "done"
         ? [where ? "warn" : "good", icon(where ? "warning" : "check"), "Your app is live", `It answers on ${done} of ${format.count(total, "Pi")}${where && `, but not${where}`}.`]
         : ["neutral", h("span", { class: "spinner" }), "Your app is starting", `The Pis start it one after the other. It answers on ${done} of ${total}.`];
+  const url = state === "done" && appURL(findApp(latest("status"), upload.target.app));
   const content = [
     h("span", { class: ["tile large", tone] }, mark),
     h("p", { class: "state-title", role: state === "failed" ? "alert" : "status" }, title),
     h("p", { class: "quiet" }, outcome.unchanged && !upload.wasRetried ? "Nothing has changed. " : `Release ${outcome.number ?? outcome.release.slice(0, 8)}: ${format.bytes(bytes)}. `, text),
     outcome.note && notice("accent", advice(outcome.note)),
-    row(tone !== "good" && button("Open the log", { href: href("apps", upload.target.app ?? "", "log"), kind: state === "failed" ? "primary" : undefined }), again),
+    row(
+      url && button("Open your app", { href: url, kind: "primary", icon: "external" }),
+      tone !== "good" && button("Open the log", { href: href("apps", upload.target.app ?? "", "log"), kind: state === "failed" ? "primary" : undefined }),
+      again,
+    ),
   ];
   return [state, content];
 }
