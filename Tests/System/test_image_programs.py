@@ -68,6 +68,7 @@ def test_a_folder_runs_in_the_image_that_bramble_proposes(deb):
         assert 'image = "node:22-slim", command = "node server.js" and port = 8000' in proposal
         site.add("hello", image="node:22-slim", command="node server.js", port=8000)
         site.rack.wait_until(lambda: site.image("hello").get("state") == "waiting", "it waits for its folder")
+        site.wait_for_condition("app_down", "it waits for its files")
         assert site.registry.blob_bytes < 100_000
         assert "on 1 node" in site.bramble("app", "publish", "hello", folder)
         assert site.get("/hello/") == "Hello from root in /app"
@@ -105,6 +106,8 @@ def test_a_lone_server_js_works_with_one_drop_and_one_click(deb, tmp_path):
         expect(dashboard.page.locator(".upload .image-progress")).to_be_visible()
         expect(dashboard.page.locator(".upload[data-state=done]")).to_contain_text("Your app is live", timeout=300_000)
         assert all(site.get("/server/", machine).startswith("Hello") for machine in site.machines)
+        link = dashboard.page.get_by_role("link", name="Open your app").get_attribute("href")
+        assert re.fullmatch(r"http://[\d.]+/server/?", link)
         assert dashboard.findings("an app with an image") == []
 
 

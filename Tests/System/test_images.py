@@ -101,6 +101,7 @@ def test_each_failed_pull_has_its_cause_and_the_running_version_stays(deb):
         registry.push("whoami", "docker.io/you/other:single", architecture="riscv64", index=False)
         registry.push("whoami", "docker.io/you/private:1", version="private", login="you:open-sesame")
         registry.push("whoami", "docker.io/you/broken:1", config=["--config.entrypoint=false"])
+        registry.push("whoami", "docker.io/you/misplaced:1", config=["--config.env=WHOAMI_PORT_NUMBER=81"])
         site.add("shop", image="traefik/whoami", start_timeout="8s")
         site.wait_live("shop")
         for image, words in (
@@ -108,11 +109,12 @@ def test_each_failed_pull_has_its_cause_and_the_running_version_stays(deb):
             ("traefik/whoami:nope", "the tag after the colon"),
             ("you/other:index", "has no version for linux/"),
             ("you/other:single", "linux/riscv64"),
-            ("you/broken:1", "didn't answer"),
+            ("you/broken:1", "didn't answer: its program has ended"),
+            ("you/misplaced:1", "listens on port 81, not on 80"),
             ("you/private:1", "add a [[registry]]"),
         ):
             site.bramble("config", "set", "app.shop.image", image)
-            site.wait_for_problem("shop", words)
+            assert site.wait_for_problem("shop", words).endswith("The app runs its earlier release.")
             site.rack.wait_until(lambda: "Version: one" in site.get("/shop/"), "the running version stays")
         site.wait_for_condition("image", "add a [[registry]]")
         site.define("registry.hub", server="docker.io", user="you", password="wrong")
@@ -123,6 +125,9 @@ def test_each_failed_pull_has_its_cause_and_the_running_version_stays(deb):
         registry.is_limited = True
         assert "too many downloads" in site.refusal("app", "update", "shop")
         assert "sesame" not in site.first.run("sh", "-c", "journalctl; bramble config show; bramble status").stdout
+        site.bramble("app", "remove", "shop")
+        site.wait_for_problem("shop", "was taken back or removed")
+        assert "`bramble status` says what its image lacks" in " ".join(site.first.run("bramble", "check").stdout.split())
 
 
 def test_a_full_card_is_found_before_the_download(deb):

@@ -44,7 +44,8 @@ extension Configuration.Container: CustomStringConvertible {
         guard text.isEmpty || ImageReference(text) != nil else {
             throw SettingProblem(
                 "must be the name of an image, such as \"node:22\" or \"ghcr.io/you/shop:1.2\"",
-                advice: "Write what follows `docker pull`, in lowercase letters and without https://.")
+                advice: "Write what follows `docker pull`, in lowercase letters and without https://. "
+                    + "For an app from `docker save`, write \"file\".")
         }
         return text
     }

@@ -29,11 +29,15 @@ enum AppChecks {
         guard let problem = isClosed ? .connectionRefused : check.runBlocking() else {
             return .good(subject, "it answers at port \(app.port)")
         }
+        let hasImage = app.container.isEnabled
+        let advice =
+            hasImage
+            ? "`bramble status` says what its image lacks, and `bramble logs --app \(app.name)` has its output."
+            : "Start your program on this node, and look at what it logs. If it listens at another port, or its check is "
+                + "at another address, correct that under [[app]]."
         return .warning(
-            subject, problem.appMessage(port: app.port), unaffected: "visitors, if it runs on another node",
-            advice:
-                "Start your program on this node, and look at what it logs. If it listens at another port, or its check is "
-                + "at another address, correct that under [[app]].")
+            subject, problem.message(for: hasImage ? nil : app.port),
+            unaffected: "visitors, if it runs on another node", advice: advice)
     }
 
     private static func checkBackup(_ backup: WebOrigin, of app: Configuration.App, _ floatingAddresses: [IPAddress])

@@ -215,15 +215,14 @@ final class ProgramDeployer: Job {
                         throw ProgramDirectory.Failure(
                             description: "another program listens on port \(port). Stop it first", isPortInUse: true)
                     }
+                    if release != update.current { containers?.clearStartFailure(of: app) }
                     try start(release, directory, environment)
                 case .commit(let release):
                     healthMonitor.setUpdating(app, false)
                     try directory.markKnownGood(release)
                     logger.notice("the program of \(app) is release \(release.short) on this node")
                 case .rollBack(let release, let previous):
-                    if let mismatch = ContainerSockets(of: app)?.mismatch {
-                        containers?.reportStartFailure(mismatch, of: app)
-                    }
+                    if settings?.container.isEnabled == true { containers?.reportStartFailure(of: app) }
                     if release == previous {
                         logger.error(
                             "\(app) doesn't answer with its new settings on this node, so it gets the old ones")

@@ -27,7 +27,8 @@ struct AppConditions {
 
     private var down: Condition? {
         guard !copies.isEmpty, copies.allSatisfy({ $0.state == .down }) else { return nil }
-        let reason = copies.first { $0.isNodeUnreachable == nil }?.problem ?? "its nodes can't be reached"
+        let problem = copies.first { $0.isNodeUnreachable == nil }?.problem ?? "its nodes can't be reached"
+        let reason = awaitsUpload ? "it waits for its files. Run `bramble app publish \(app.name) …`" : problem
         let message = "No node can answer for the app \(app.name): \(reason)."
         guard let backup = app.upstreams.first(where: { $0.state == .backup }) else {
             return Condition(.appDown, app.name, message: message)
@@ -56,10 +57,11 @@ struct AppConditions {
 
     private var rejectedSettings: Condition? {
         guard let nodes = names(where: { $0.hasRejectedSettings == true }) else { return nil }
+        let settings = (app.image == nil ? "" : "command, ") + "env, port or memory"
         return Condition(
             .appRejected, app.name,
             message:
-                "The app \(app.name) doesn't answer with its new env, port or memory on \(nodes). It runs with the "
+                "The app \(app.name) doesn't answer with its new \(settings) on \(nodes). It runs with the "
                 + "old ones there, and no more copies are restarted. `journalctl -u bramble -u bramble-app@\(app.name)` "
                 + "on that node shows why. Correct the setting, or run `bramble config undo`.")
     }

@@ -11,10 +11,14 @@ package struct ContainerSockets: Sendable {
     /// Whether a program listens on the app's port.
     package var isListening: Bool { listening.contains(port) }
 
-    /// Says which port the container listens on instead of its own; nil if there is no such mistake.
-    package var mismatch: String? {
-        guard !isListening, let other = listening.min() else { return nil }
-        return "its container listens on port \(other), not on \(port). Set the app's port"
+    /// Says why a container doesn't answer, and what to do. `sockets` is nil if it isn't running.
+    static func diagnosis(_ sockets: Self?) -> String {
+        guard let sockets, let other = sockets.listening.min() else {
+            return "its program has ended, or listens on no port. If the image is only a runtime, set the app's command"
+        }
+        return sockets.isListening
+            ? "its program listens, but fails its check"
+            : "its container listens on port \(other), not on \(sockets.port). Set the app's port"
     }
 
     /// Reads the sockets of an app's container; nil if that isn't running. The files are in memory.

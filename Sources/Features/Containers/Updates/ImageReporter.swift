@@ -44,7 +44,9 @@ struct ImageReporter: Job {
     }
 
     func stateKeys(in configuration: Configuration) -> [String] {
-        Self.apps(in: configuration).map { ImageActivity.key(of: $0.name) }
+        Self.apps(in: configuration).flatMap {
+            [ImageActivity.key(of: $0.name), ImageState.startFailureKey(of: $0.name)]
+        }
     }
 
     /// Asks the nodes for their support whenever one has started or stopped.
@@ -144,14 +146,23 @@ struct ImageReporter: Job {
         } else if state.isWaiting {
             status.state = .waiting
         } else {
-            let result = release == nil ? "so nothing runs" : "so the app runs its earlier release"
+            let problem = status.problem.map { state.isTransient ? $0 + " Bramble tries again." : $0 }
+            let result = release == nil ? "" : " The app runs its earlier release."
             status.state = .failed
-            status.problem =
-                status.problem.map { state.isTransient ? $0 + " Bramble tries again." : $0 }
-                ?? "The release with \(app.container.image) didn't answer, or somebody took it back, \(result). "
-                + "`bramble logs --app \(name)` or `bramble logs` shows why. Correct the settings, or run `bramble app update \(name)`."
+            status.problem = (problem ?? rollbackProblem(of: app, node)) + result
         }
         return status
+    }
+
+    /// Says why the release with an app's image is no longer the current one.
+    private func rollbackProblem(of app: Configuration.App, _ node: NodeSnapshot) -> String {
+        let release = "The release with \(app.container.image)"
+        guard let reason = node.records.value(String.self, at: ImageState.startFailureKey(of: app.name)) else {
+            return "\(release) was taken back or removed. To start it again, run `bramble app update \(app.name)`. "
+                + "Otherwise change the image in the settings, or delete the entry there."
+        }
+        return
+            "\(release) didn't answer: \(TerminalText.escape(reason)). `bramble logs --app \(app.name)` has its output."
     }
 
     private func localProblem(of app: Configuration.App, _ node: NodeSnapshot) -> String? {

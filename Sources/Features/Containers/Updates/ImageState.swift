@@ -48,6 +48,8 @@ struct ImageState: Codable, Equatable, Sendable {
     static func key(of app: String) -> String { "image/\(app)" }
     /// The key of the number of the last request for an update.
     static func requestKey(of app: String) -> String { "image-request/\(app)" }
+    /// The key of the reason why the app's last new release didn't answer.
+    static func startFailureKey(of app: String) -> String { "image-start/\(app)" }
 
     static func request(of app: String, in records: SharedRecords) -> UInt64 {
         records.value(UInt64.self, at: requestKey(of: app)) ?? 0
