@@ -9,10 +9,9 @@ from card_cluster import set_long_timeouts, succeed
 from cards import BOOT, customized, failed_units, image, leader, page
 from computer import Owner
 from containers import IMAGES, WHOAMI
-from dashboard.start import choose_password, make_it_yours
 from dhcp import Dnsmasq
 from guest import Bench
-from harness.dashboard import browser, expect
+from harness.dashboard import PASSWORD, browser, expect
 from harness.dashboard_uploads import drop, make_folder
 from lab import new_key
 from machine import ROOT, Machine
@@ -54,11 +53,14 @@ def test_a_dropped_server_and_a_pushed_blog_survive_power_cuts(tmp_path, monkeyp
         registry.push("ruby", "docker.io/library/ruby:3.3")
         for guest in bench.guests:
             set_long_timeouts(guest, "")
+        bench.guests[0].write_boot("admin-password.txt", PASSWORD)
         switch_on(bench.guests, registry)
         address, first, others = leader(bench)
+        bench.wait_until(
+            lambda: json.loads(bench.http("/api/setup", address, port=7380).body)["has_password"], "it has one", BOOT
+        )
         with browser(bench, address) as dashboard:
-            make_it_yours(dashboard)
-            choose_password(dashboard)
+            dashboard.sign_in()
 
             registry.bytes_per_second = 200e3
             dashboard.go("apps")
@@ -110,7 +112,7 @@ def test_a_dropped_server_and_a_pushed_blog_survive_power_cuts(tmp_path, monkeyp
         owner.connect(bench.client, next(own for own in builder.addresses() if own != address))
         make_folder(tmp_path / "blog", {name: text.encode() for name, text in BLOG.items()})
         build = "bundle install && bundle exec jekyll build"
-        for key, value in (("image", "ruby:3.3"), ("folder", "_site"), ("build", build), ("time_limit", "1h")):
+        for key, value in {"image": "ruby:3.3", "folder": "_site", "build": build, "time_limit": "60min"}.items():
             succeed(builder, f"bramble config set git.{key} {shlex.quote(value)}")
         owner.paste("""
 cd blog; git init --quiet --initial-branch=main; git add .
