@@ -1,13 +1,16 @@
 """A Node.js server in an image on three machines behind one line, beside a podman that pulls on each."""
 
 import re
+import socket
 import statistics
 import subprocess
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from containers import Site, site_of
 from machine import Machine, package
+from namespace import socket_in
 from node import NoAnswer
 from registry import ADDRESS
 from registry_front import NAMES
@@ -16,7 +19,7 @@ IMAGE = "docker.io/library/node:22"
 BITS_PER_SECOND = 50e6
 SERVER = 'require("http").createServer((_, response) => response.end("Hello")).listen(process.env.PORT)\n'
 PODMAN_PORT, PLAIN_PORT = 8100, 8200
-ROUNDS = 5
+ROUNDS, SECONDS = 5, 3
 
 
 def answers(site: Site, machine: Machine, path: str, port: int = 80) -> bool:
@@ -64,19 +67,39 @@ def measure_podman(site: Site) -> tuple[float, float]:
             peer.wait()
 
 
+def port_of(machine: Machine, app: str) -> int:
+    return next(entry["port"] for entry in machine.status().report["apps"] if entry["name"] == app)
+
+
+def own_copy_answers(machine: Machine, port: int) -> bool:
+    """At port 80, another node's copy could answer."""
+    with socket_in(machine.namespace, socket.AF_INET, socket.SOCK_STREAM) as connection:
+        try:
+            connection.settimeout(1)
+            connection.connect(("127.0.0.1", port))
+            connection.sendall(b"GET / HTTP/1.0\r\n\r\n")
+            return connection.recv(100).startswith(b"HTTP/1.1 200")
+        except OSError:
+            return False
+
+
 def measure_bramble(site: Site, folder: str) -> tuple[float, float]:
-    """The same. It includes the three seconds for which a new release must stay healthy."""
+    """The same for Bramble."""
     site.add("hello", image=IMAGE, command="node server.js")
     site.rack.wait_until(lambda: site.image("hello").get("state") == "waiting", "it waits for its folder")
-    start = time.monotonic()
-    site.bramble("app", "publish", "hello", folder)
-    seconds = time.monotonic() - start
+    port = port_of(site.first, "hello")
+    with ThreadPoolExecutor(1) as pool:
+        start = time.monotonic()
+        published = pool.submit(site.bramble, "app", "publish", "hello", folder)
+        site.rack.wait_until(lambda: all(own_copy_answers(node, port) for node in site.machines), "all answer", 600)
+        seconds = time.monotonic() - start
+        published.result()
     return seconds, megabytes(site.first.path("/var/lib/bramble/store"), site.first.path("/var/lib/bramble-containers"))
 
 
 def requests_per_second(namespace: str, url: str) -> float:
     output = subprocess.run(
-        ["ip", "netns", "exec", namespace, "wrk", "-t1", "-c16", "-d3s", url],
+        ["ip", "netns", "exec", namespace, "wrk", "-t1", "-c16", f"-d{SECONDS}s", url],
         capture_output=True,
         text=True,
         check=True,
@@ -90,6 +113,11 @@ def helper_megabytes(machine: Machine) -> float:
     script = """for pid in $(cat /sys/fs/cgroup$(systemctl show -P ControlGroup bramble-app@hello)/cgroup.procs); do
         grep -q node /proc/$pid/comm || awk '/^Pss:/ { print $2 }' /proc/$pid/smaps_rollup; done"""
     return sum(map(int, machine.run("sh", "-c", script, check=True).stdout.split())) / 1024
+
+
+def pasta_seconds(machine: Machine) -> float:
+    """The processor time of the container's network so far."""
+    return int(machine.run("sh", "-c", "cat /proc/$(pidof -s pasta pasta.avx2)/schedstat").stdout.split()[0]) / 1e9
 
 
 def report(what: str, ours: float, peer: float, target: str) -> None:
@@ -106,16 +134,18 @@ def main() -> None:
         podman, bramble = measure_podman(site), measure_bramble(site, folder)
         site.add("plain", port=PLAIN_PORT)
         site.bramble("app", "publish", "plain", folder)
-        ports = {app["name"]: app["port"] for app in machine.status().report["apps"]}
         loads = {
             "through Bramble": [(site.rack.client, f"http://{machine.address}/{name}/") for name in ("hello", "plain")],
             "at the app's port": [
-                (machine.namespace, f"http://127.0.0.1:{ports[name]}/") for name in ("hello", "plain")
+                (machine.namespace, f"http://127.0.0.1:{port_of(machine, name)}/") for name in ("hello", "plain")
             ],
         }
         rates = {
             what: [[requests_per_second(*load) for load in pair] for _ in range(ROUNDS)] for what, pair in loads.items()
         }
+        before = pasta_seconds(machine)
+        requests = SECONDS * requests_per_second(*loads["through Bramble"][0])
+        microseconds = 1e6 * (pasta_seconds(machine) - before) / requests
         memory = helper_megabytes(machine)
     print(f"{'':<44}{'Bramble':>9}{'peer':>9}")
     report("until three nodes answer, s (podman)", bramble[0], podman[0], "<= 0.7")
@@ -123,6 +153,7 @@ def main() -> None:
     for what, rounds in rates.items():
         ours, plain = (statistics.median(column) for column in zip(*rounds, strict=True))
         report(f"requests/s {what} (no image)", ours, plain, ">= 0.9")
+    print(f"{'processor time of pasta, µs a request':<44}{microseconds:>9.1f}")
     print(f"{'memory of the helpers, MB':<44}{memory:>9.1f}{'':>21}target <= 25")
 
 
