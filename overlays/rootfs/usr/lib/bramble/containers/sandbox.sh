@@ -50,9 +50,12 @@ mount_mapped() {
     local options=(--mkdir --bind -o "nodev,X-mount.idmap=b:0:$base:65536") copy=$runtime/scratch/copy-${2##*/}
     mount "${options[@]}" "$1" "$2" && return
     # A card that can't be written has an overlay in memory, which few kernels can map. It forgets changes anyway.
-    [ -d /run/bramble-root/data/upper ] && cp --archive "$1" "$copy" && mount "${options[@]}" "$copy" "$2" && return
-    echo "bramble: The file system of $1 can't map user IDs, which containers need. Put it on ext4, XFS or Btrfs."
-    return 1
+    if [ -d /run/bramble-root/data/upper ]; then
+        cp --archive "$1" "$copy" && mount "${options[@]}" "$copy" "$2"
+    else
+        [[ $1 != /var/lib/* ]] || echo "bramble: The file system of $1 can't map user IDs, which containers need. Put it on ext4, XFS or Btrfs."
+        return 1
+    fi
 }
 
 # mount_writable LOWER NAME: mounts LOWER at $runtime/NAME. Changes go to the scratch file system.
