@@ -127,7 +127,7 @@ def test_each_failed_pull_has_its_cause_and_the_running_version_stays(deb):
         assert "sesame" not in site.first.run("sh", "-c", "journalctl; bramble config show; bramble status").stdout
         site.bramble("app", "remove", "shop")
         site.wait_for_problem("shop", "was taken back or removed")
-        assert "says what its image lacks" in " ".join(site.first.run("bramble", "check").stdout.split())
+        assert "logs --app shop` shows why" in " ".join(site.first.run("bramble", "check").stdout.split())
 
 
 def test_a_full_card_is_found_before_the_download(deb):

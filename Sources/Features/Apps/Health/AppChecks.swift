@@ -32,7 +32,8 @@ enum AppChecks {
         let hasImage = app.container.isEnabled
         let advice =
             hasImage
-            ? "`bramble status` says what its image lacks, and `bramble logs --app \(app.name)` has its output."
+            ? "`bramble status` or `bramble logs --app \(app.name)` shows why. If its port or its check is wrong, correct "
+                + "that under [[app]]."
             : "Start your program on this node, and look at what it logs. If it listens at another port, or its check is "
                 + "at another address, correct that under [[app]]."
         return .warning(

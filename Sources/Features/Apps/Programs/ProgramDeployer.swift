@@ -208,6 +208,7 @@ final class ProgramDeployer: Job {
                     previousEnvironments.withLock { $0[app] = directory.environment }
                     healthMonitor.setUpdating(app, true)
                 case .start(let release):
+                    if release != update.current { containers?.clearStartFailure(of: app) }
                     let environment = environment(for: release)
                     let isPortNew =
                         update.current == nil ? !directory.isStarted : directory.environment?.port != environment?.port
@@ -215,14 +216,15 @@ final class ProgramDeployer: Job {
                         throw ProgramDirectory.Failure(
                             description: "another program listens on port \(port). Stop it first", isPortInUse: true)
                     }
-                    if release != update.current { containers?.clearStartFailure(of: app) }
                     try start(release, directory, environment)
                 case .commit(let release):
                     healthMonitor.setUpdating(app, false)
                     try directory.markKnownGood(release)
                     logger.notice("the program of \(app) is release \(release.short) on this node")
                 case .rollBack(let release, let previous):
-                    if settings?.container.isEnabled == true { containers?.reportStartFailure(of: app) }
+                    // A start is also abandoned when it is outdated.
+                    let hasFailed = update.lastRejected == release || update.restart == .failed
+                    if hasFailed, settings?.container.isEnabled == true { containers?.reportStartFailure(of: app) }
                     if release == previous {
                         logger.error(
                             "\(app) doesn't answer with its new settings on this node, so it gets the old ones")
@@ -239,6 +241,7 @@ final class ProgramDeployer: Job {
                         uninstall(directory)
                     }
                 case .uninstall:
+                    containers?.clearStartFailure(of: app)
                     uninstall(directory)
                     logger.notice("the program of \(app) runs no more on this node")
                 }

@@ -33,7 +33,7 @@ final class ImageJob: Job {
 
     func stateKeys(in configuration: Configuration) -> [String] {
         configuration.programs.filter(isOwn).flatMap {
-            [ImageState.key(of: $0.name), ImageState.requestKey(of: $0.name)]
+            [ImageState.key(of: $0.name), ImageState.requestKey(of: $0.name), ImageState.startFailureKey(of: $0.name)]
         }
     }
 

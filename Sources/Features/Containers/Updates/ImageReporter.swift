@@ -44,9 +44,7 @@ struct ImageReporter: Job {
     }
 
     func stateKeys(in configuration: Configuration) -> [String] {
-        Self.apps(in: configuration).flatMap {
-            [ImageActivity.key(of: $0.name), ImageState.startFailureKey(of: $0.name)]
-        }
+        Self.apps(in: configuration).map { ImageActivity.key(of: $0.name) }
     }
 
     /// Asks the nodes for their support whenever one has started or stopped.
@@ -158,8 +156,8 @@ struct ImageReporter: Job {
     private func rollbackProblem(of app: Configuration.App, _ node: NodeSnapshot) -> String {
         let release = "The release with \(app.container.image)"
         guard let reason = node.records.value(String.self, at: ImageState.startFailureKey(of: app.name)) else {
-            return "\(release) was taken back or removed. To start it again, run `bramble app update \(app.name)`. "
-                + "Otherwise change the image in the settings, or delete the entry there."
+            return "\(release) was taken back or removed. If you didn't do that, `bramble logs` shows why. "
+                + "To start it again, run `bramble app update \(app.name)`. Otherwise change the image in the settings, or delete the entry there."
         }
         return
             "\(release) didn't answer: \(TerminalText.escape(reason)). `bramble logs --app \(app.name)` has its output."
