@@ -54,7 +54,8 @@ package final class HomeLinks: HomeAccess, HomeMessaging {
     }
 
     package func onRequest(_ kind: LinkRequestKind, _ handler: @escaping @Sendable (Home, [UInt8]) async -> [UInt8]) {
-        handlers.withLock { $0.requests[kind] = handler }
+        let previous = handlers.withLock { $0.requests.updateValue(handler, forKey: kind) }
+        assert(previous == nil, "two features use the request kind \(kind.rawValue)")
     }
 
     package func request(_ kind: LinkRequestKind, _ body: [UInt8], to home: HomeID, timeout: Duration)

@@ -29,7 +29,7 @@ struct GetContainerSupport: ControlOperation {
 
 extension LinkRequestKind {
     /// Name the processors of this home's nodes.
-    static let processors = Self(rawValue: 5)
+    static let processors = Self(rawValue: 7)
 }
 
 /// What the nodes of this home say about images.
