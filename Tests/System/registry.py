@@ -93,7 +93,7 @@ class Layout:
         other = Layout(original, self.path / original.parent.name, "", ())
         for layer in other.manifest["layers"]:
             if not self.blob(layer).exists():
-                self.blob(layer).symlink_to(other.blob(layer))
+                self.blob(layer).symlink_to(other.blob(layer).resolve())
         return self.add_manifest(other.config, other.manifest["layers"])
 
     def add_attestation(self, subject: Document) -> Document:
