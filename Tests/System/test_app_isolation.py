@@ -70,7 +70,7 @@ def test_an_app_on_a_card_has_room_on_the_data_partition_and_runs_what_it_stores
 
 def test_an_update_separates_apps_that_shared_a_user_and_keeps_their_state(installed, deb, tmp_path):
     # As earlier versions ran them.
-    installed.run("sed", "-i", '/^ *set_user "/d; s/ && \\[ -f .*10-user.conf" ]//', "/usr/lib/bramble/run-apps")
+    installed.run("sed", "-i", '/^ *set_user "/d; s/\\[ -f .*10-user.conf" ] ||/true ||/', "/usr/lib/bramble/run-apps")
     apps = start(installed, "shop", "a" * 32)
     assert len({app.run("id -u") for app in apps}) == 1
     for app in apps:
