@@ -10,13 +10,13 @@ from cards import BOOT, customized, failed_units, image, leader, page
 from computer import Owner
 from containers import IMAGES, WHOAMI
 from dhcp import Dnsmasq
+from git_author import BLOG
 from guest import Bench
 from harness.dashboard import PASSWORD, browser, expect
 from harness.dashboard_uploads import drop, make_folder
 from lab import new_key
 from machine import ROOT, Machine
 from registry import HOST, Registry
-from test_image_programs import BLOG
 
 pytestmark = pytest.mark.card
 

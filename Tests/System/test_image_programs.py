@@ -11,12 +11,12 @@ import pytest
 from computer import Computer
 from containers import WHOAMI, site_of
 from deploy.hugo_releases import add_release, serving
+from git_author import BLOG, Author, has_repository
 from harness.dashboard import expect, open_dashboard
 from harness.dashboard_uploads import choose, drop, make_folder, zipped
 from harness.gitea import Gitea
 from manual_steps import has
 from node import PROJECT
-from test_git_push import Author, has_repository
 
 SERVER = """
 require("http").createServer((request, response) => {
@@ -34,11 +34,6 @@ DOTNET_PROJECT = {
     "Shop.csproj": '<Project Sdk="Microsoft.NET.Sdk.Web"><PropertyGroup><TargetFramework>net10.0</TargetFramework>'
     "<ImplicitUsings>enable</ImplicitUsings><UseAppHost>false</UseAppHost></PropertyGroup></Project>",
     "Program.cs": 'var app = WebApplication.Create(args); app.MapGet("/", () => "Hello"); app.Run();',
-}
-BLOG = {
-    "Gemfile": 'gem "jekyll"\n',
-    "_config.yml": "title: Plums\n",
-    "index.html": "---\n---\n{{ site.title | upcase }}",
 }
 # The lab has no npm registry, so the project brings its own generator.
 VITE_PROJECT = {
