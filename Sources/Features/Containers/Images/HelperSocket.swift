@@ -33,27 +33,6 @@ struct HelperSocket: Sendable {
     }
 }
 
-/// The programs that the scripts need.
-enum ContainerTools {
-    /// The package of each.
-    private static let packages = [
-        "bin/catatonit": "catatonit", "bin/crun": "crun", "sbin/mkfs.ext4": "e2fsprogs", "bin/jq": "jq",
-        "sbin/nft": "nftables", "bin/pasta": "passt", "bin/skopeo": "skopeo", "bin/mksquashfs": "squashfs-tools",
-        "bin/umoci": "umoci",
-    ]
-
-    /// Why this machine can't run images, and what to do; nil if it can.
-    static var problem: String? {
-        // Debian 12's mount can't map IDs.
-        if (try? WholeFile.read("/etc/debian_version", limit: 64))?.starts(with: "12.".utf8) == true {
-            return "Container images need Debian 13, or the Raspberry Pi OS that is based on it. Upgrade the system."
-        }
-        let missing = packages.filter { access("/usr/\($0.key)", X_OK) != 0 }.values.sorted()
-        return missing.isEmpty
-            ? nil : "Container images need more programs. Run `sudo apt install \(missing.joined(separator: " "))`."
-    }
-}
-
 extension HelperConnection {
     /// Sends fields, each with a zero byte after it. Blocks.
     func send(fields: String...) throws(SystemError) { _ = try send(fields.flatMap { Array($0.utf8) + [0] }[...]) }
