@@ -30,7 +30,7 @@ package enum ContainersFeature: Feature {
         let workers = [JobScope.allHomes, .home].map {
             ImageJob(context, supplier: supplier, scope: $0, isSubstitute: reporter.isSubstitute)
         }
-        return [ContainerJob(context, supplier: supplier), reporter] + workers
+        return [ContainerJob(context, supplier: supplier), StartFailureRecorder(context), reporter] + workers
     }
 
     package static func statusLines(of report: StatusReport, terminal: TerminalInfo) -> [String]? {

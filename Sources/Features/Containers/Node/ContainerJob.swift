@@ -4,7 +4,6 @@ package import Dashboard
 package import FeatureKit
 internal import Glibc
 internal import LinuxPlatform
-internal import Logging
 internal import NodeCore
 internal import Publishing
 package import Releases
@@ -78,22 +77,6 @@ package final class ContainerJob: Job, ProgramCompleter {
     package func awaitsUpload(for app: String, in records: SharedRecords) -> Bool {
         records.value(ImageState.self, at: ImageState.key(of: app))?.isWaiting == true
             && records.value(ImageActivity.self, at: ImageActivity.key(of: app)) == nil
-    }
-
-    /// Tells the owner why an app's container didn't answer in time. Call it before the container is stopped.
-    package func reportStartFailure(of app: String) {
-        let reason = ContainerSockets.diagnosis(ContainerSockets(of: app))
-        let text = "The app \(app) didn't answer: \(reason)."
-        context.logger.error("\(text)")
-        context.events.record(.app, text, level: .warning)
-        Task { await context.node.setValue(reason, at: ImageState.startFailureKey(of: app)) }
-    }
-
-    /// Clears the reason of an earlier release.
-    package func clearStartFailure(of app: String) {
-        let key = ImageState.startFailureKey(of: app)
-        guard context.node.records.value(String.self, at: key) != nil else { return }
-        Task { await context.node.setState([], for: key) }
     }
 
     package func complete(
