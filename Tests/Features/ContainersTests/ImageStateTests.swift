@@ -9,10 +9,12 @@ struct ImageStateTests {
 
     /// Runs one round of the worker, and returns what it does.
     private mutating func step(
-        image: String = "a", env: String = "", request: UInt64 = 0, isSatisfied: Bool, isDue: Bool = false
+        image: String = "a", env: String = "", request: UInt64 = 0, isSatisfied: Bool, missing: String? = nil,
+        isDue: Bool = false
     ) -> ImageState.Action? {
         let next = state.next(
-            for: (image, env), request: request, isSatisfied: isSatisfied, isRetryDue: isDue, isRestoreOverdue: isDue)
+            for: (image, env), request: request, isSatisfied: isSatisfied, missing: missing, isRetryDue: isDue,
+            isRestoreOverdue: isDue)
         state = next.state
         return next.action
     }
@@ -59,6 +61,13 @@ struct ImageStateTests {
         state.isTransient = true
         let actions = [step(isSatisfied: false), step(isSatisfied: false, isDue: true)]
         #expect(actions == [nil, .apply])
+    }
+
+    @Test("A missing processor is fetched once for each release, so that a rollback stays")
+    mutating func backfill() {
+        let actions = ["1 arm64", nil, "1 arm64", "2 arm64"].map { step(isSatisfied: true, missing: $0, isDue: true) }
+        let duringBackoff = step(isSatisfied: true, missing: "3 arm64")
+        #expect(actions == [.backfill, nil, nil, .backfill] && duringBackoff == nil)
     }
 
     @Test("A restored app waits for its release, but not for ever")

@@ -29,6 +29,12 @@ struct ContainerRelease: Sendable {
         /// The image for this node; nil if there is none for its processor.
         var localImage: ObjectID? { manifests[Processor.current.rawValue].flatMap { ObjectID($0) } }
 
+        /// Returns those of `processors` that the registry may still have the image for.
+        func missing(_ processors: Set<Processor>) -> [Processor] {
+            guard let digest, digest.hasPrefix("sha256:"), ObjectID(digest.dropFirst(7)) != nil else { return [] }
+            return Processor.allCases.filter { processors.contains($0) && manifests[$0.rawValue] == nil }
+        }
+
         /// Whether this is the image that a setting names.
         func isImage(_ setting: String) -> Bool { reference == Self.reference(of: setting) }
 

@@ -15,9 +15,11 @@ struct ImagePuller: Sendable {
     static let maxSize: UInt64 = 4 << 30
 
     /// Asks the registry for the image's layers or, with `forPort`, for its configuration.
-    func inspect(for processor: Processor, forPort: Bool = false) async throws(ImageFailure) -> RemoteImage {
+    func inspect(for processor: Processor, digest: String? = nil, forPort: Bool = false) async throws(ImageFailure)
+        -> RemoteImage
+    {
         let image = try await HelperSocket.pull.call { connection in
-            try request(forPort ? "config" : "inspect", version: nil, processor, on: connection)
+            try request(forPort ? "config" : "inspect", version: digest.map { "@\($0)" }, processor, on: connection)
             let line = try connection.receiveLine() ?? ""
             guard line.hasPrefix("json "),
                 let image = try? JSONCoding.decode(RemoteImage.self, from: line.utf8.dropFirst(5))

@@ -153,13 +153,28 @@ final class ImageSupplier: Sendable {
         async throws(ImageFailure) -> ContainerRelease
     {
         report(ImageActivity(.pulling))
-        let (puller, survey) = (puller(of: name), await NodeSurvey(context.peers))
         // A node or a home that is off now keeps its image.
-        let wanted = survey.processors.union(await NodeSurvey.processorsOfOtherHomes(context)).union([.current])
+        let wanted = await NodeSurvey(context.peers).processors.union(NodeSurvey.processorsOfOtherHomes(context)).union(
+            [.current])
             .union(Processor.allCases.filter { stored?.summary.manifests[$0.rawValue] != nil })
+        return try await download(
+            name, for: wanted, into: ContainerRelease(reference: name), reusing: stored, report: report)
+    }
+
+    /// Adds an image to a release, for those of `processors` that the registry has. If the release has a digest, that
+    /// is fetched, wherever the tag points now.
+    /// - Parameter stored: It is returned instead if the registry has nothing new.
+    func download(
+        _ name: String, for processors: Set<Processor>, into release: ContainerRelease,
+        reusing stored: ContainerRelease? = nil,
+        report: Reporter
+    ) async throws(ImageFailure) -> ContainerRelease {
+        let puller = puller(of: name)
         var (images, lacking) = ([(processor: Processor, image: RemoteImage)](), ImageFailure.cancelled)
-        for processor in Processor.allCases.filter(wanted.contains) {
-            do throws(ImageFailure) { images.append((processor, try await puller.inspect(for: processor))) } catch {
+        for processor in Processor.allCases.filter(processors.contains) {
+            do throws(ImageFailure) {
+                images.append((processor, try await puller.inspect(for: processor, digest: release.summary.digest)))
+            } catch {
                 // Those nodes report it themselves.
                 guard error.lacksProcessor else { throw error }
                 lacking = error
@@ -168,9 +183,9 @@ final class ImageSupplier: Sendable {
         guard let digest = images.first?.image.digest else { throw lacking }
         if let stored, stored.summary.digest == digest, stored.summary.manifests.count == images.count { return stored }
         let sizes = images.map { $0.image.layers.reduce(0) { $0 + UInt64($1.size) } }
-        try survey.requireRoom(for: sizes.max() ?? 0, of: name)
+        try await NodeSurvey(context.peers).requireRoom(for: sizes.max() ?? 0, of: name)
         let missing = images.map { puller.missingBytes(of: $0.image) }
-        var release = ContainerRelease(reference: name)
+        var release = release
         release.summary.digest = digest
         for (index, (processor, image)) in images.enumerated() {
             let (before, total) = (missing.prefix(index).reduce(0, +), missing.reduce(0, +))

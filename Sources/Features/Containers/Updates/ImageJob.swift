@@ -9,7 +9,8 @@ internal import Releases
 internal import Settings
 internal import Wire
 
-/// Publishes a new release when an app's `image` or `build` changes, or the owner asks for an update.
+/// Publishes a new release when an app's `image` or `build` changes, the owner asks for an update, or a node has
+/// a processor that the release lacks.
 ///
 /// One node of all homes does that for the apps, and one of each home for its services.
 final class ImageJob: Job {
@@ -18,6 +19,8 @@ final class ImageJob: Job {
     private let supplier: ImageSupplier
     private let isSubstitute: LatestValue<Bool>
     private let programs: LatestValue<[Configuration.App]>
+    /// The processors of the nodes that are present in any home.
+    private let processors = LatestValue(Set<Processor>())
 
     /// How long a restored app's release may take. A backup may have none.
     private static let restoreTimeout = Duration.seconds(15 * 60)
@@ -52,9 +55,17 @@ final class ImageJob: Job {
     func run() async { await isSubstitute.run(forEach: { $0 ? true : nil }) { _ in await self.work() } }
 
     func work() async {
+        async let _ = pollProcessors()
         await programs.run(forAll: { $0.filter(isOwn).map { [$0.name, $0.container.image] } }) {
             await self.follow($0[0])
         }
+    }
+
+    private func pollProcessors() async {
+        repeat {
+            processors.publish(
+                await NodeSurvey(context.peers).processors.union(NodeSurvey.processorsOfOtherHomes(context)))
+        } while await sleepUnlessCancelled(.seconds(30))
     }
 
     private func isOwn(_ app: Configuration.App) -> Bool {
@@ -75,13 +86,21 @@ final class ImageJob: Job {
             let last = node.records.value(ImageState.self, at: ImageState.key(of: name)) ?? ImageState()
             restoredAt = last.isRestored ? restoredAt ?? now : nil
             let login = view.configuration.registry(of: ImageReference(app.container.image))
+            let missing = current?.container?.summary.missing(processors.value) ?? []
             var (state, action) = last.next(
                 for: ImageState.hashes(of: app, login: login), request: ImageState.request(of: name, in: node.records),
-                isSatisfied: current?.satisfies(app.container) == true, isRetryDue: retryAt <= now,
+                isSatisfied: current?.satisfies(app.container) == true,
+                missing: missing.isEmpty
+                    ? nil : "\(release?.short ?? "") \(missing.map(\.rawValue).joined(separator: " "))",
+                isRetryDue: retryAt <= now,
                 isRestoreOverdue: restoredAt.map { $0.advanced(by: Self.restoreTimeout) <= now } == true)
             if let action {
                 let result = await ImageActivity.sharing(of: name, context) { report throws(ImageFailure) in
-                    try await publish(app, over: current, isUpdate: action == .update, report: report)
+                    guard action == .backfill, let container = current?.container else {
+                        return try await publish(app, over: current, isUpdate: action == .update, report: report)
+                    }
+                    try await backfill(missing, of: app, into: container, replacing: release, report: report)
+                    return true
                 }
                 guard !Task.isCancelled else { return }
                 switch result {
@@ -92,6 +111,7 @@ final class ImageJob: Job {
                     context.logger.warning("the app \(name) doesn't get its image: \(failure)")
                     (state.problem, state.isTransient) = (String(failure.description.prefix(900)), failure.isTransient)
                     state.problemRelease = release?.short
+                    if failure.isTransient { state.backfill = nil }
                     retryAt = MonotonicClock.now().advanced(by: backoff.next())
                 }
             }
@@ -104,6 +124,23 @@ final class ImageJob: Job {
 
     private func currentRelease(of app: String) -> ReleaseID? {
         context.node.view.node?.site.currentEdition(of: AppSite.host(of: app))?.release
+    }
+
+    /// Publishes the current release again, with its image for more processors.
+    private func backfill(
+        _ processors: [Processor], of app: Configuration.App, into container: ContainerRelease,
+        replacing base: ReleaseID?,
+        report: ImageSupplier.Reporter
+    ) async throws(ImageFailure) {
+        do throws(ImageFailure) {
+            let release = try await supplier.download(
+                app.container.image, for: Set(processors), into: container, report: report)
+            guard base == currentRelease(of: app.name) else { return }
+            try await supplier.publish(release, at: AppSite.host(of: app.name), origin: "image \(app.container.image)")
+        } catch {
+            // Those nodes report it themselves.
+            if !error.lacksProcessor { throw error }
+        }
     }
 
     /// Returns false if the app has to wait for a folder or a file.

@@ -3,6 +3,7 @@ internal import ClusterState
 internal import ControlAPI
 internal import Dashboard
 internal import FeatureKit
+internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
 internal import Publishing
@@ -168,7 +169,8 @@ struct ImageReporter: Job {
         guard let summary = local.knownContents(of: release)?.container?.summary,
             let failure = local.problem(with: summary)
         else { return nil }
-        let advice = summary.localImage == nil ? " If the image has one, run `bramble app update \(app.name)`." : ""
+        let advice =
+            summary.missing([.current]).isEmpty ? "" : " Bramble fetches that version, if the registry has one."
         return "The app \(app.name) can't start its release there. \(failure)\(advice)"
     }
 }

@@ -23,20 +23,27 @@ struct ImageState: Codable, Equatable, Sendable {
     var isTransient = false
     /// Whether a restore is about to bring the app's release.
     var isRestored = false
+    /// The last release that lacked a processor, and that processor.
+    var backfill: String?
 
     /// Why the worker publishes a release.
-    enum Action { case apply, update }
+    enum Action { case apply, update, backfill }
 
     /// Returns the state to store, and what to do first. A release that someone has taken back stays so until the
     /// settings change.
-    /// - Parameter isSatisfied: Whether the current release is what the settings ask for.
+    /// - Parameters:
+    ///   - isSatisfied: Whether the current release is what the settings ask for.
+    ///   - missing: Names the current release and the processors that it lacks, if any. Each value is tried once.
     func next(
-        for hashes: (wanted: String, launch: String), request: UInt64, isSatisfied: Bool, isRetryDue: Bool,
+        for hashes: (wanted: String, launch: String), request: UInt64, isSatisfied: Bool, missing: String?,
+        isRetryDue: Bool,
         isRestoreOverdue: Bool
     ) -> (state: Self, action: Action?) {
         var state = Self(wanted: hashes.wanted, launch: hashes.launch, finishedRequest: max(request, finishedRequest))
         if request > finishedRequest { return (state, .update) }
         if isSatisfied {
+            state.backfill = isRetryDue ? missing ?? backfill : backfill
+            if state.backfill != backfill { return (state, .backfill) }
             // That of a failed update.
             if wanted == hashes.wanted { (state.problem, state.problemRelease) = (problem, problemRelease) }
             return (state, nil)
