@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any, cast
 
 import pytest
+from lab import Lab, new_key
 from machine import ROOT, Machine, Rack
 from registry import Registry
 
@@ -17,9 +18,9 @@ IMAGES = "/var/lib/bramble-containers/images"
 class Site:
     """A cluster with the package, as its owner uses it. Commands run on the first machine."""
 
-    def __init__(self, rack: Rack, registry: Registry) -> None:
+    def __init__(self, rack: Rack, registry: Registry, machines: list[Machine] | None = None) -> None:
         self.rack, self.registry = rack, registry
-        self.machines = cast(list[Machine], rack.nodes)
+        self.machines = machines or cast(list[Machine], list(rack.nodes))
         self.first = self.machines[0]
 
     def bramble(self, *words: str) -> str:
@@ -105,6 +106,22 @@ class Site:
         return machine.run("ls", IMAGES).stdout.split()
 
 
+def install(machine: Machine, registry: Registry, deb: str) -> None:
+    machine.allow_containers()
+    registry.trust(machine)
+    machine.write_configuration()
+    machine.install(deb)
+
+
+def add_home(lab: Lab, registry: Registry, deb: str) -> Machine:
+    """Starts a machine that is a cluster of its own."""
+    machine = cast(Machine, lab.add_node({"cluster": {"key": new_key()}, "floating": {"addresses": []}}))
+    machine.boot()
+    install(machine, registry, deb)
+    lab.wait_until(machine.status, "the new home runs")
+    return machine
+
+
 @contextlib.contextmanager
 def site_of(count: int, deb: str) -> Iterator[Site]:
     if Path(ROOT, "etc/debian_version").read_text().startswith("12."):
@@ -114,10 +131,7 @@ def site_of(count: int, deb: str) -> Iterator[Site]:
         site = Site(rack, registry)
         rack.boot()
         for machine in site.machines:
-            machine.allow_containers()
-            registry.trust(machine)
-            machine.write_configuration()
-            machine.install(deb)
+            install(machine, registry, deb)
         rack.wait_formed()
         try:
             yield site

@@ -8,13 +8,12 @@ import pytest
 from card_cluster import set_long_timeouts, succeed
 from cards import BOOT, customized, failed_units, image, leader, page
 from computer import Owner
-from containers import IMAGES, WHOAMI
+from containers import IMAGES, WHOAMI, add_home
 from dhcp import Dnsmasq
 from git_author import BLOG
 from guest import Bench
 from harness.dashboard import PASSWORD, browser, expect
 from harness.dashboard_uploads import drop, make_folder
-from lab import new_key
 from machine import ROOT, Machine
 from registry import HOST, Registry
 
@@ -131,19 +130,19 @@ class MixedBench(Bench):
 def test_each_home_gets_the_image_for_its_processor(deb):
     with MixedBench(1, image()) as bench, Dnsmasq(bench), Registry(bench, ["amd64", "arm64"]) as registry:
         registry.push("whoami", WHOAMI)
+        registry.push("whoami", "docker.io/you/old:1", version="first")
         (card,) = bench.guests
         switch_on([card])
-        server = bench.add_node({"cluster": {"key": new_key()}, "floating": {"addresses": []}})
-        server.boot()
-        server.allow_containers()
-        registry.trust(server)
-        server.write_configuration()
-        server.install(deb)
+        server = add_home(bench, registry, deb)
 
         def bramble(*words):
             return server.run("bramble", *words, check=True, timeout=BOOT).stdout
 
-        bench.wait_until(lambda: server.status(), "the server runs")
+        # One app is older than the link, and its tag has moved since.
+        app = '{ path = "/old", strip = true, image = "you/old:1", start_timeout = "5min" }'
+        bramble("config", "set", "app.old", app)
+        bench.wait_until(lambda: bench.http("/old/", address=server.address).status == 200, "the server runs it", BOOT)
+        registry.push("whoami", "docker.io/you/old:1", version="moved")
         code = json.loads(bramble("home", "invite", "parents", "--address", server.address, "--json"))["code"]
         succeed(card, f"bramble home join {code} --yes")
         bench.wait_until(
@@ -151,9 +150,11 @@ def test_each_home_gets_the_image_for_its_processor(deb):
             "the homes are linked",
             BOOT,
         )
+        bench.wait_until(lambda: runs(card, "/old/", "Hostname: old", "old"), "its image is fetched later", BOOT)
         app = '{ path = "/web", strip = true, image = "traefik/whoami", start_timeout = "5min" }'
         bramble("config", "set", "app.web", app)
         bench.wait_until(lambda: runs(card, "/web/", "Hostname: web", "web"), "it runs without a registry", BOOT)
         bench.wait_until(lambda: bench.http("/web/", address=server.address).status == 200, "the server runs it")
+        assert b"Version: first" in bench.http("/old/", address=server.address).body
         packed = card.run(f"ls {IMAGES}").split() + server.run("ls", IMAGES).stdout.split()
-        assert len(set(packed)) == len(packed) == 2
+        assert len(set(packed)) == len(packed) == 3, "only the server's version of you/old has its own layer"

@@ -1,11 +1,12 @@
 """Apps in container images: one download for all nodes, updates, failures, and what a container can reach."""
 
+import json
 import os
 import shutil
 import signal
 
 import pytest
-from containers import IMAGES, WHOAMI, site_of
+from containers import IMAGES, WHOAMI, Site, add_home, site_of
 from harness.dashboard import PORT
 from lab import FLOATING
 from node import BRAMBLE_OLD, NoAnswer
@@ -130,6 +131,27 @@ def test_each_failed_pull_has_its_cause_and_the_running_version_stays(deb):
         assert "logs --app shop` shows why" in " ".join(site.first.run("bramble", "check").stdout.split())
 
 
+def test_another_home_shows_why_a_start_has_failed_and_an_outdated_start_is_no_failure(deb):
+    with site_of(1, deb) as site:
+        site.registry.push("whoami", WHOAMI)
+        site.registry.push("whoami", "docker.io/you/misplaced:1", config=["--config.env=WHOAMI_PORT_NUMBER=81"])
+        other = Site(site.rack, site.registry, [add_home(site.rack, site.registry, deb)])
+        # The other home can't unpack, so it only knows the reason from the first one.
+        other.first.run("mount", "--mkdir", "-t", "tmpfs", "-o", "size=8M", "card", os.path.dirname(IMAGES), check=True)
+        invitation = site.first.run("bramble", "home", "invite", "parents", "--address", site.first.address, "--json")
+        other.bramble("home", "join", json.loads(invitation.stdout)["code"], "--yes")
+
+        site.add("shop", image="you/misplaced:1", start_timeout="5min")
+        listener = site.first.path("/run/bramble-containers/shop/listener")
+        site.rack.wait_until(lambda: os.path.exists(listener), "it starts", 120)
+        site.add("shop", image="traefik/whoami", start_timeout="8s")
+        site.wait_live("shop")
+        assert "didn't answer" not in site.first.journal()
+
+        site.bramble("config", "set", "app.shop.image", "you/misplaced:1")
+        other.wait_for_problem("shop", "listens on port 81, not on 80")
+
+
 def test_a_full_card_is_found_before_the_download(deb):
     with site_of(1, deb) as site:
         site.registry.push("nginx", "docker.io/library/nginx:latest")
@@ -174,8 +196,9 @@ def test_a_file_system_that_cannot_map_ids_is_named_and_a_read_only_card_runs_it
             site.first.run("mount", "--mkdir", "-t", "ramfs", "card", folder, check=True)
         site.first.run("chown", "bramble:", "/var/lib/bramble/apps", check=True)
         site.add("shop", image="traefik/whoami")
-        log = ("journalctl", "--unit=bramble-app@shop")
-        site.rack.wait_until(lambda: "can't map user IDs" in site.first.run(*log).stdout, "the log has the cause", 120)
+        site.wait_for_problem("shop", "is on ramfs, which can't map user IDs")
+        assert "can't map user IDs" in " ".join(site.first.run("bramble", "check").stdout.split())
+        assert site.registry.blob_bytes == 0
 
         # What mount-data leaves if the card can't be written.
         site.first.run("mkdir", "-p", "/run/bramble-root/data/upper", check=True)
