@@ -1,0 +1,32 @@
+"""Data folders with releases of images open completely. System/image_folder.py makes them."""
+
+import json
+import tarfile
+from pathlib import Path
+
+import pytest
+from harness.cluster_settings import config
+
+
+@pytest.mark.short
+@pytest.mark.promise(7)
+@pytest.mark.parametrize("path", sorted(Path(__file__).parent.glob("image_folders/*")), ids=lambda path: path.name)
+def test_images_and_their_settings_are_still_there_and_reach_a_new_node(single, path):
+    (node,) = single.nodes
+    with tarfile.open(path) as archive:
+        archive.extractall(node.directory)
+    known = json.loads(Path(node.directory, "known.json").read_text())
+    node.configuration["cluster"]["key"] = known["key"]
+    new = single.add_node({"cluster": {"key": known["key"]}})
+
+    def has_images(each):
+        status = each.status()
+        images = status.report.get("images", []) if status else []
+        return all(any(old.items() <= image.items() for image in images) for old in known["images"])
+
+    for each in (node, new):
+        each.start()
+        single.wait_until(lambda each=each: has_images(each), "it has the images")
+        assert {app["name"]: [app["port"], app["release"]] for app in each.status().report["apps"]} == known["apps"]
+        for key, text in known["settings"].items():
+            assert config(each, "get", key) == text.strip()
