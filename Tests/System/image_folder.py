@@ -26,8 +26,8 @@ def main(name: str) -> None:
         site.define("registry.hub", server="docker.io", user="you", password="open-sesame")
         site.add("shop", image="you/private:1", port=81, volumes=["/cache"])
         site.define("service.7000", image="you/private:1")
-        for app in ("shop", "service-7000"):
-            site.rack.wait_until(lambda app=app: site.image(app).get("state") == "ready", f"{app} has its image", 120)
+        apps = ("shop", "service-7000")
+        site.rack.wait_until(lambda: all(site.image(app).get("state") == "ready" for app in apps), "it is pulled", 120)
         report = site.first.status().report
         known = {
             "key": site.rack.key,
