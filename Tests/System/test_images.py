@@ -144,11 +144,11 @@ def test_another_home_shows_why_a_start_has_failed_and_an_outdated_start_is_no_f
         site.add("shop", image="you/misplaced:1", start_timeout="5min")
         listener = site.first.path("/run/bramble-containers/shop/listener")
         site.rack.wait_until(lambda: os.path.exists(listener), "it starts", 120)
-        site.add("shop", image="traefik/whoami", start_timeout="8s")
+        site.bramble("config", "set", "app.shop.image", "traefik/whoami")
         site.wait_live("shop")
         assert "didn't answer" not in site.first.journal()
 
-        site.bramble("config", "set", "app.shop.image", "you/misplaced:1")
+        site.add("shop", image="you/misplaced:1", start_timeout="8s")
         other.wait_for_problem("shop", "listens on port 81, not on 80")
 
 

@@ -41,7 +41,7 @@ package enum ContainersFeature: Feature {
 
     package static func findings(in configuration: Configuration) -> [Finding] {
         guard configuration.programs.contains(where: \.container.isEnabled) || !configuration.git.image.isEmpty,
-            let problem = ContainerTools.problem
+            let problem = ContainerTools.problem ?? ContainerTools.stateProblem
         else { return [] }
         return [.warning("images", "this node can't run them", unaffected: "sites, and other apps", advice: problem)]
     }

@@ -63,11 +63,14 @@ struct ImageStateTests {
         #expect(actions == [nil, .apply])
     }
 
-    @Test("A missing processor is fetched once for each release, so that a rollback stays")
+    @Test("A missing processor is fetched once, so that a rollback stays, but again with another login")
     mutating func backfill() {
-        let actions = ["1 arm64", nil, "1 arm64", "2 arm64"].map { step(isSatisfied: true, missing: $0, isDue: true) }
-        let duringBackoff = step(isSatisfied: true, missing: "3 arm64")
-        #expect(actions == [.backfill, nil, nil, .backfill] && duringBackoff == nil)
+        let actions = [
+            step(isSatisfied: true, missing: "arm64"), step(isSatisfied: true, missing: "arm64", isDue: true),
+            step(request: 1, isSatisfied: true), step(request: 1, isSatisfied: true, missing: "arm64", isDue: true),
+            step(image: "b", request: 1, isSatisfied: true, missing: "arm64", isDue: true),
+        ]
+        #expect(actions == [nil, .backfill, .update, nil, .backfill])
     }
 
     @Test("A restored app waits for its release, but not for ever")

@@ -20,9 +20,12 @@ enum ContainerTools {
             return "Container images need Debian 13, or the Raspberry Pi OS that is based on it. Upgrade the system."
         }
         let missing = packages.filter { access("/usr/\($0.key)", X_OK) != 0 }.values.sorted()
-        if !missing.isEmpty {
-            return "Container images need more programs. Run `sudo apt install \(missing.joined(separator: " "))`."
-        }
+        return missing.isEmpty
+            ? nil : "Container images need more programs. Run `sudo apt install \(missing.joined(separator: " "))`."
+    }
+
+    /// Why containers can't have a state folder on this machine; nil if they can. Pulls and builds need none.
+    static var stateProblem: String? {
         // On a card that can't be written, `mount_mapped` copies the folder instead.
         guard access("/run/bramble-root/data/upper", F_OK) != 0,
             let mounts = try? WholeFile.read("/proc/self/mounts", limit: 1 << 20),

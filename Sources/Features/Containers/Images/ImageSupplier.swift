@@ -25,9 +25,11 @@ final class ImageSupplier: Sendable {
     func release(for app: Configuration.App, upload: Manifest? = nil, isUpdate: Bool = false, report: Reporter)
         async throws(ImageFailure) -> ContainerRelease
     {
+        let survey = await NodeSurvey(context.peers)
+        try survey.requireStateFolder()
         let release = try await assemble(for: app, upload: upload, isUpdate: isUpdate, report: report)
         // An older node takes a release back unless another one runs it within `start_timeout`. Packing takes longer.
-        if await !NodeSurvey(context.peers).olderNodes.isEmpty { _ = try? await local.prepare(release.summary) }
+        if !survey.olderNodes.isEmpty { _ = try? await local.prepare(release.summary) }
         return release
     }
 

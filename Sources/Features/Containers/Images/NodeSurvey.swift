@@ -12,6 +12,8 @@ struct GetContainerSupport: ControlOperation {
         var processor: String
         var freeBytes: UInt64?
         var availableMemory: UInt64?
+        /// Why it can't start an app's container, although it can unpack the image.
+        var stateProblem: String? = ContainerTools.stateProblem
 
         /// Describes this node. Blocks.
         init(dataPath: String) {
@@ -72,6 +74,14 @@ struct NodeSurvey {
             processors.formUnion(Processor.allCases.filter { names.contains($0.rawValue) })
         }
         return processors
+    }
+
+    /// Throws if no node can start an app's container.
+    func requireStateFolder() throws(ImageFailure) {
+        guard nodes.allSatisfy({ $0.support.stateProblem != nil }), let problem = ContainerTools.stateProblem else {
+            return
+        }
+        throw ImageFailure(problem, isTransient: true)
     }
 
     /// Throws if a node can't unpack an image whose compressed layers have this size.

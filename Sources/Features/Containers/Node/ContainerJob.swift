@@ -52,6 +52,7 @@ package final class ContainerJob: Job, ProgramCompleter {
     /// Whether this node has packed the image of a release, or the release has none. Otherwise that starts. Blocks.
     package func isReady(_ release: ReleaseID) throws(ImageFailure) -> Bool {
         guard let container = local.readContents(of: release)?.container else { return true }
+        if let problem = ContainerTools.stateProblem { throw ImageFailure(problem) }
         return try local.isReady(container.summary)
     }
 

@@ -63,9 +63,21 @@ final class ImageJob: Job {
 
     private func pollProcessors() async {
         repeat {
-            processors.publish(
-                await NodeSurvey(context.peers).processors.union(NodeSurvey.processorsOfOtherHomes(context)))
+            // Another home may not have this one's services.
+            let others = scope == .home ? [] : await NodeSurvey.processorsOfOtherHomes(context)
+            processors.publish(await NodeSurvey(context.peers).processors.union(others))
         } while await sleepUnlessCancelled(.seconds(30))
+    }
+
+    /// Returns the processors to add to an app's current release now.
+    ///
+    /// Only a node that can run the release adds any. If the new release fails in the home that has published it, and
+    /// that home has never run the app, the app would be removed in all homes.
+    private func missingProcessors(of app: String, in current: ContainerRelease?, _ node: NodeSnapshot) -> [Processor] {
+        guard let summary = current?.summary, summary.localImage != nil, context.homes.followerRule == nil,
+            !node.site.releases(of: AppSite.host(of: app)).contains(where: { $0.edition.number == 0 })
+        else { return [] }
+        return summary.missing(processors.value)
     }
 
     private func isOwn(_ app: Configuration.App) -> Bool {
@@ -86,12 +98,11 @@ final class ImageJob: Job {
             let last = node.records.value(ImageState.self, at: ImageState.key(of: name)) ?? ImageState()
             restoredAt = last.isRestored ? restoredAt ?? now : nil
             let login = view.configuration.registry(of: ImageReference(app.container.image))
-            let missing = current?.container?.summary.missing(processors.value) ?? []
+            let missing = missingProcessors(of: name, in: current?.container, node)
             var (state, action) = last.next(
                 for: ImageState.hashes(of: app, login: login), request: ImageState.request(of: name, in: node.records),
                 isSatisfied: current?.satisfies(app.container) == true,
-                missing: missing.isEmpty
-                    ? nil : "\(release?.short ?? "") \(missing.map(\.rawValue).joined(separator: " "))",
+                missing: missing.isEmpty ? nil : missing.map(\.rawValue).joined(separator: " "),
                 isRetryDue: retryAt <= now,
                 isRestoreOverdue: restoredAt.map { $0.advanced(by: Self.restoreTimeout) <= now } == true)
             if let action {
@@ -111,7 +122,7 @@ final class ImageJob: Job {
                     context.logger.warning("the app \(name) doesn't get its image: \(failure)")
                     (state.problem, state.isTransient) = (String(failure.description.prefix(900)), failure.isTransient)
                     state.problemRelease = release?.short
-                    if failure.isTransient { state.backfill = nil }
+                    if action == .backfill, failure.isTransient { state.backfill = nil }
                     retryAt = MonotonicClock.now().advanced(by: backoff.next())
                 }
             }
@@ -135,7 +146,10 @@ final class ImageJob: Job {
         do throws(ImageFailure) {
             let release = try await supplier.download(
                 app.container.image, for: Set(processors), into: container, report: report)
-            guard base == currentRelease(of: app.name) else { return }
+            // The owner may have published or rolled back meanwhile.
+            guard base == currentRelease(of: app.name), let node = context.node.view.node,
+                !missingProcessors(of: app.name, in: container, node).isEmpty
+            else { throw ImageFailure.cancelled }
             try await supplier.publish(release, at: AppSite.host(of: app.name), origin: "image \(app.container.image)")
         } catch {
             // Those nodes report it themselves.

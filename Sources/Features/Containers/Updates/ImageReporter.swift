@@ -3,7 +3,6 @@ internal import ClusterState
 internal import ControlAPI
 internal import Dashboard
 internal import FeatureKit
-internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
 internal import Publishing
@@ -167,10 +166,11 @@ struct ImageReporter: Job {
     private func localProblem(of app: Configuration.App, _ node: NodeSnapshot) -> String? {
         let release = node.site.currentEdition(of: AppSite.host(of: app.name))?.release
         guard let summary = local.knownContents(of: release)?.container?.summary,
-            let failure = local.problem(with: summary)
+            let failure = local.problem(with: summary)?.description ?? ContainerTools.stateProblem
         else { return nil }
         let advice =
-            summary.missing([.current]).isEmpty ? "" : " Bramble fetches that version, if the registry has one."
+            summary.localImage == nil
+            ? " If this stays and the image has one, run `bramble app update \(app.name)`." : ""
         return "The app \(app.name) can't start its release there. \(failure)\(advice)"
     }
 }

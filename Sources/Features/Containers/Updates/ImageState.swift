@@ -23,7 +23,7 @@ struct ImageState: Codable, Equatable, Sendable {
     var isTransient = false
     /// Whether a restore is about to bring the app's release.
     var isRestored = false
-    /// The last release that lacked a processor, and that processor.
+    /// The `wanted` hash and the processors of the last backfill.
     var backfill: String?
 
     /// Why the worker publishes a release.
@@ -33,20 +33,21 @@ struct ImageState: Codable, Equatable, Sendable {
     /// settings change.
     /// - Parameters:
     ///   - isSatisfied: Whether the current release is what the settings ask for.
-    ///   - missing: Names the current release and the processors that it lacks, if any. Each value is tried once.
+    ///   - missing: The processors that the current release lacks; nil for none. They are fetched once, so that a later
+    ///     rollback stays.
     func next(
         for hashes: (wanted: String, launch: String), request: UInt64, isSatisfied: Bool, missing: String?,
         isRetryDue: Bool,
         isRestoreOverdue: Bool
     ) -> (state: Self, action: Action?) {
         var state = Self(wanted: hashes.wanted, launch: hashes.launch, finishedRequest: max(request, finishedRequest))
+        state.backfill = backfill
         if request > finishedRequest { return (state, .update) }
         if isSatisfied {
-            state.backfill = isRetryDue ? missing ?? backfill : backfill
-            if state.backfill != backfill { return (state, .backfill) }
             // That of a failed update.
             if wanted == hashes.wanted { (state.problem, state.problemRelease) = (problem, problemRelease) }
-            return (state, nil)
+            if isRetryDue, let missing { state.backfill = "\(hashes.wanted) \(missing)" }
+            return (state, state.backfill == backfill ? nil : .backfill)
         }
         let isDue = isRestored ? isRestoreOverdue : (wanted, launch) != hashes || isTransient && isRetryDue
         return isDue ? (state, .apply) : (self, nil)
