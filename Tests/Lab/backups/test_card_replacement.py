@@ -24,6 +24,9 @@ def test_cards_that_are_replaced_one_by_one_keep_their_last_backup():
 
         def replace_card(node: Node) -> None:
             node.kill()
+            # Two nodes that have one name at the same time don't count as a replacement.
+            (other,) = lab.backups(node)
+            lab.wait_until(lambda: other.status().alive == [other.name], "the old card is off")
             shutil.rmtree(node.data_path)
             shutil.rmtree(helpers[node].state_of("guestbook"))
             node.start(write=False, environment=helpers[node].environment)
