@@ -4,7 +4,7 @@
         cluster.query(lab.client, cluster.primary().address, POSTGRESQL, "select 1")
 
 Each member listens on all addresses of its node: PostgreSQL on port 5432, Patroni's REST API on port 8008. Who is the
-primary is decided by Patroni's own Raft, on port 2222, so that no further server is needed.
+primary is decided through an etcd beside each member.
 """
 
 import contextlib
@@ -13,28 +13,26 @@ import json
 import os
 import shutil
 import signal
-import socket
 import subprocess
 import time
 from collections.abc import Iterator
 
 from harness.waiting import wait_for
 from lab import Lab
-from namespace import socket_in
 from node import NoAnswer, Node
 
 POSTGRESQL = 5432
 REST = 8008
-RAFT = 2222
+ETCD, ETCD_PEERS = 2379, 2380
 USER = "postgres"
 
-# Seconds. A primary renews its lock every `loop_wait`, and another takes over when the lock is `ttl` old. With a `ttl`
-# below 5, a primary sometimes says for a moment that it is none, when the replica dies that led the Raft.
-TIMES = {"ttl": 8, "loop_wait": 1, "retry_timeout": 3}
+# Seconds. A primary renews its lock every `loop_wait`, and another takes over when the lock is `ttl` old. Patroni 4
+# accepts no lower `ttl`.
+TIMES = {"ttl": 20, "loop_wait": 2, "retry_timeout": 5}
 
 
 class Member:
-    """PostgreSQL and Patroni on one node."""
+    """PostgreSQL, Patroni and etcd on one node."""
 
     def __init__(self, lab: Lab, node: Node) -> None:
         self.node = node
@@ -42,6 +40,13 @@ class Member:
         self._log = os.path.join(self._place, "log")
         self._settings = os.path.join(self._place, "patroni.json")
         self._process: subprocess.Popen | None = None
+        own = f"http://{node.address}"
+        peers = ",".join(f"{it.name}=http://{it.address}:{ETCD_PEERS}" for it in lab.nodes)
+        self._etcd = (
+            f"etcd --name {node.name} --data-dir etcd --initial-cluster {peers} "
+            f"--listen-peer-urls {own}:{ETCD_PEERS} --initial-advertise-peer-urls {own}:{ETCD_PEERS} "
+            f"--listen-client-urls {own}:{ETCD} --advertise-client-urls {own}:{ETCD} 2>etcd.log"
+        )
         os.mkdir(self._place)
         shutil.chown(self._place, USER, USER)
         with open(self._settings, "w", encoding="utf-8") as file:
@@ -54,15 +59,11 @@ class Member:
             "scope": "lab",
             "name": self.node.name,
             "restapi": {"listen": f"*:{REST}", "connect_address": f"{address}:{REST}"},
-            "raft": {
-                "data_dir": f"{self._place}/raft",
-                "self_addr": f"{address}:{RAFT}",
-                "partner_addrs": [f"{node.address}:{RAFT}" for node in nodes if node is not self.node],
-            },
+            "etcd3": {"hosts": [f"{node.address}:{ETCD}" for node in nodes]},
             "bootstrap": {
                 # A new primary makes its slots a second late, and writes would wait for them.
                 "dcs": {**TIMES, "postgresql": {"use_pg_rewind": True, "use_slots": False}},
-                "initdb": [{"encoding": "UTF8"}, {"locale": "C.UTF-8"}, "no-sync"],
+                "initdb": [{"encoding": "UTF8"}, {"locale": "C.UTF-8"}],
             },
             "postgresql": {
                 "listen": f"*:{POSTGRESQL}",
@@ -82,14 +83,12 @@ class Member:
                     # The nodes share the machine's files, and so the usual folder for sockets.
                     "unix_socket_directories": "",
                     "dynamic_shared_memory_type": "sysv",
-                    # Processes are killed here, not the machine: the kernel has what they wrote.
-                    "fsync": "off",
                 },
             },
         }
 
     def start(self) -> None:
-        """Starts both, with the data that is there."""
+        """Starts them, with the data that is there."""
         if self._process:
             raise RuntimeError(f"the database on {self.node.name} runs already")
         # When the first process of a PID namespace dies, the kernel kills all others in it. Their shared memory goes
@@ -99,7 +98,7 @@ class Member:
         user = ["setpriv", f"--reuid={USER}", f"--regid={USER}", "--clear-groups", "--"]
         with open(self._log, "ab") as log:
             self._process = subprocess.Popen(
-                [*inside, *apart, *user, "patroni", self._settings],
+                [*inside, *apart, *user, "sh", "-c", f"{self._etcd} & exec patroni {self._settings}"],
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,
@@ -108,15 +107,8 @@ class Member:
                 env={"PATH": os.environ["PATH"], "HOME": self._place, "LANG": "C.UTF-8"},
             )
 
-    def listens(self) -> bool:
-        """Whether other members can reach it; fails if it has ended."""
-        if not self._process or self._process.poll() is not None:
-            raise RuntimeError(f"the database on {self.node.name} doesn't run")
-        with socket_in(self.node.namespace, socket.AF_INET, socket.SOCK_STREAM) as wire:
-            return wire.connect_ex((self.node.address, RAFT)) == 0
-
     def kill(self) -> None:
-        """Ends both at once, and returns when none of their processes is left."""
+        """Ends them at once, and returns when none of their processes is left."""
         while self._process and self._process.poll() is None:
             # The child of `unshare` is the first process of the namespace, and ends when all others have.
             pid = self._process.pid
@@ -146,10 +138,7 @@ class Cluster:
     def start(self, *nodes: Node) -> None:
         """Starts the members on these nodes, or on all."""
         for node in nodes or self._lab.nodes:
-            member = self._members[node.name]
-            member.start()
-            # In turn: each calls those before it, and would try one that isn't there again only after five seconds.
-            self._lab.wait_until(member.listens, f"the database on {node.name} listens to others")
+            self._members[node.name].start()
 
     def kill(self, *nodes: Node) -> None:
         """Ends PostgreSQL and Patroni without warning on these nodes, or on all. Whatever else runs there goes on."""
