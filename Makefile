@@ -18,7 +18,7 @@ LAB       = $(AS_ROOT) env BRAMBLE="$(abspath $(or $(BRAMBLE),$(DEBUG)))" $(if $
 SOURCES  := Package.swift Sources Tests
 
 .PHONY: help setup setup-run setup-lab setup-tools setup-bench setup-cross setup-deb setup-image setup-dist setup-qemu setup-system setup-here build program release run smoke test test-all pictures reference unit scenarios simulate simulate-failover simulate-update fuzz \
-        lab conformance test-slow test-homes test-dashboard test-deploy test-update test-soak test-year test-mixed cross test-cross deb image image-base dist dist-github dist-publish test-dist card-test card-test-old system-test bench-web bench-profile bench-instructions bench-balance bench-publish bench-settings bench-alerts bench-mirror bench-images bench-homes bench-dashboard bench-failover bench-failover-stress bench-membership lint format clean
+        lab conformance test-slow test-homes test-dashboard test-deploy test-update test-soak test-year test-mixed cross test-cross deb engines image image-base dist dist-github dist-publish test-dist card-test card-test-old system-test bench-web bench-profile bench-instructions bench-balance bench-publish bench-settings bench-alerts bench-mirror bench-images bench-databases bench-homes bench-dashboard bench-failover bench-failover-stress bench-membership lint format clean
 
 help: ## list what can be made
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-22s %s\n", $$1, $$2}' Makefile
@@ -207,7 +207,10 @@ test-cross: setup-cross setup-run ## the cross build, and its program, for arm64
 	@PATH="$(TOOLCHAIN):$$PATH" ARCH="$(ARCH)" SWIFT="$(SWIFT)" Tests/run cross cross-check cross-start
 
 deb: setup-deb cross ## a Debian package for nodes: .build/arm64/bramble_…_arm64.deb (ARCH=amd64)
-	@$(FOR_ARCH) image/deb/make
+	@$(FOR_ARCH) BRAMBLE_KEYRING="$$($(SIGNING_KEY) trusted)" image/deb/make
+
+engines: setup-image ## PostgreSQL, Patroni and etcd for the apps' databases: .build/arm64/bramble-…-arm64.engines (ARCH=amd64)
+	@$(FOR_ARCH) BRAMBLE_SIGNING_KEY="$$($(SIGNING_KEY))" image/engines/make
 
 # What goes onto a copy of the image: from make's command line alone, for somebody's environment may have a KEY of its own.
 ON_CARD   := KEY KEY_FILE SSH_KEY WIFI COUNTRY PASSPHRASE_FILE ADDRESS TIME_ZONE
@@ -226,6 +229,7 @@ image: setup-image ## the image for all cards, and their update: .build/arm64/br
 	@$(MAKE) --no-print-directory --jobs=2 deb image-base ARCH=arm64
 	@$(ON_BASE) QUICK="$(QUICK)" BRAMBLE_REBUILD="$(BRAMBLE_REBUILD)" BRAMBLE_SIGNING_KEY="$$($(SIGNING_KEY))" \
 	    BRAMBLE_ALSO_TRUST="$(abspath $(BRAMBLE_ALSO_TRUST))" image/card/make
+	@$(MAKE) --no-print-directory engines ARCH=arm64
 	@$(CUSTOMIZE)
 
 # Made beside the program, for neither needs two processors all the time.
@@ -235,7 +239,7 @@ image-base: setup-image
 dist: setup-dist ## all files of a release, on Raspberry Pi's kernel: .build/dist (DIST_URL=address: where they will be served; BASE=debian)
 	@image/dist/make --check
 	@$(MAKE) --no-print-directory image BASE=$(or $(BASE),raspios) QUICK=
-	@$(MAKE) --no-print-directory deb ARCH=amd64
+	@$(MAKE) --no-print-directory deb engines ARCH=amd64
 	@image/dist/make
 
 # The steps of .github/workflows/release.yml.

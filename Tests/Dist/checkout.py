@@ -31,6 +31,7 @@ class Checkout:
         suites = '#!/bin/sh\nfor suite; do [ "$suite $ARCH" != "$FAILING" ] || exit 1; done\n'
         self.write("Tests/run", suites).chmod(0o755)
         shutil.copy(STAND_INS / "deb", self.path / "image/deb/make")
+        shutil.copy(STAND_INS / "engines", self.path / "image/engines/make")
         if not builds_image:
             shutil.copy(STAND_INS / "card", self.path / "image/card/make")
         self.run("git init --quiet --initial-branch=main")
