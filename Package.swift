@@ -62,7 +62,10 @@ let features: [Target] = [
         "Containers", dependencies: ["Backups"],
         pages: ["index.js", "advice-rules.js", "build.js", "card.js", "project.js", "proposal.js"]),
     feature(
-        "Apps", dependencies: ["Containers", "Backups", "ReverseProxy", "Balancing"],
+        "AppData", folder: "Data", dependencies: ["Exchange", x509, nioCore, nioPosix],
+        pages: ["index.js", "advice-rules.js", "engines.js", "page.js"]),
+    feature(
+        "Apps", dependencies: ["AppData", "Containers", "Backups", "ReverseProxy", "Balancing"],
         pages: ["index.js", "advice-rules.js", "app.js", "page.js", "statistics.js"]),
     feature(
         "Internet", dependencies: ["VRRP"],
@@ -326,6 +329,9 @@ let tests: [Target] = [
         name: "AppsTests",
         dependencies: ["Apps", "CTestStartup", "FeatureKit", "Settings", "Releases", "Balancing", "Wire"],
         path: "Tests/Features/AppsTests", swiftSettings: standard),
+    .testTarget(
+        name: "AppDataTests", dependencies: ["AppData", "CTestStartup", "ControlAPI", "Wire"],
+        path: "Tests/Features/AppDataTests", swiftSettings: standard),
     .testTarget(
         name: "ContainersTests",
         dependencies: ["Containers", "CTestStartup", "ControlAPI", "Settings", "LinuxPlatform", "Releases"],

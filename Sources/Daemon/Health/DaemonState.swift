@@ -38,6 +38,8 @@ final class DaemonState: Sendable {
     let conditionDatagrams = AsyncStream.makeStream(of: ([UInt8], NodeID).self, bufferingPolicy: .bufferingNewest(512))
     /// When visitors from the Internet last arrived.
     let arrivals = PublicArrivals()
+    /// Whether a job has a role here that a drain moves to another node.
+    let hasMovableRole = LatestValue(false)
 
     /// All shared values at one moment.
     struct Snapshot: Sendable {

@@ -29,7 +29,7 @@ struct NodeService: ServiceAccess {
 
     var hasOpenRequests: Bool {
         daemonState.snapshot.readTraffic?().requestsInFlight ?? 0 != 0
-            || daemonState.exchange.value?.tunnelCount() ?? 0 != 0
+            || daemonState.exchange.value?.tunnelCount() ?? 0 != 0 || daemonState.hasMovableRole.value
     }
 
     func isOnLink(_ ip: IPAddress) -> Bool { daemonState.snapshot.trustedClients.networks.contains { $0.contains(ip) } }
@@ -52,6 +52,8 @@ struct NodeService: ServiceAccess {
     func reportFault(_ message: String, to logger: Logger) { daemonState.reportFault(message, to: logger) }
 
     func clearFault(startingWith prefix: String) { daemonState.clearFault(startingWith: prefix) }
+
+    func setMovableRole(_ hasRole: Bool) { daemonState.hasMovableRole.publish(hasRole) }
 
     func setDrained(_ isDrained: Bool) { mailbox.post(.setDrainedForUpdate(isDrained)) }
 

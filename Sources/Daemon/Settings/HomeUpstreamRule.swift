@@ -37,6 +37,6 @@ struct HomeUpstreamRule {
     }
 
     private static func affected(_ apps: [Configuration.App]) -> [String] {
-        apps.filter { $0.backups.contains { if case .home = $0 { true } else { false } } }.map(\.name)
+        apps.filter { $0.allBackups.contains { if case .home = $0 { true } else { false } } }.map(\.name)
     }
 }

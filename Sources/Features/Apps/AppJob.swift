@@ -1,4 +1,5 @@
 internal import Alerting
+internal import AppData
 internal import Containers
 internal import ControlAPI
 internal import Dashboard
@@ -73,7 +74,9 @@ struct AppJob: AppSupervisor {
             + statuses(of: node, at: now).flatMap { app in
                 let containers = app.image == nil ? nil : context.jobs.first(ContainerJob.self)
                 let awaitsUpload = containers?.awaitsUpload(for: app.name, in: node.records) == true
-                return AppConditions(app: app, awaitsUpload: awaitsUpload).all
+                let settings = view.configuration.apps.first { $0.name == app.name }
+                let access = settings.flatMap { context.jobs.first(DataJob.self)?.access(of: $0) }
+                return AppConditions(app: app, awaitsUpload: awaitsUpload, isElsewhere: access == .elsewhere).all
             }
     }
 }

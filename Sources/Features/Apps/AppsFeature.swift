@@ -1,5 +1,6 @@
 package import Alerting
 package import ArgumentParser
+internal import AppData
 internal import Containers
 package import ControlAPI
 package import FeatureKit
@@ -12,7 +13,7 @@ package import Wire
 /// The reverse proxy, the settings `[[app]]` and `[[service]]`, and `AppStatus` belong to the core.
 package enum AppsFeature: Feature {
     package static let name = "apps"
-    package static var dependencies: [any Feature.Type] { [ContainersFeature.self] }
+    package static var dependencies: [any Feature.Type] { [ContainersFeature.self, DataFeature.self] }
     package static var conditions: [Condition.Code] { [.appDegraded, .appRejected, .appStopped] }
     package static var commands: [any ParsableCommand.Type] { [AppCommand.self] }
 

@@ -1,4 +1,5 @@
 internal import Alerts
+internal import AppData
 internal import Apps
 internal import BackupRestore
 internal import Cards
@@ -25,7 +26,7 @@ package func registerFeatures() {
         HooksFeature.self,
         MDNSFeature.self,
         TelemetryFeature.self,
-        ContainersFeature.self,
+        ContainersFeature.self, DataFeature.self,
         AppsFeature.self,
         InternetFeature.self,
         HomesFeature.self,

@@ -35,6 +35,8 @@ package protocol ServiceAccess: Sendable {
     func clearFault(startingWith prefix: String)
     /// Drains this node, or ends that. This drain isn't stored, and leaves an operator's drain as it is.
     func setDrained(_ isDrained: Bool)
+    /// Tells the node whether it has a role that a drain moves away. That counts as an open request, so the drain waits.
+    func setMovableRole(_ hasRole: Bool)
     /// Tells the node whether its system is being replaced, which its lights show.
     func setUpdating(_ isUpdating: Bool)
 }

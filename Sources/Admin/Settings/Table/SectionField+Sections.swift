@@ -92,6 +92,14 @@ extension SectionField<Configuration.App> {
                 help: "environment variables for a program that Bramble runs: `{ DATABASE_URL = \"…\" }`. The values "
                     + "are secret. At most 100 variables, 16 KB for each value and 32 KB for the whole app"),
             Self(
+                "database", \.database, .choice,
+                help:
+                    "`\"postgres\"` gives a program that Bramble runs [a database](postgres.md) that survives the loss of a Pi"
+            ),
+            Self(
+                "home", \.home, .string(Element.parseHome), defaultDescription: "chosen by Bramble",
+                help: "the [home that has its database](postgres.md#linked-homes), if you have several"),
+            Self(
                 "save_state", \.savesState, .boolean,
                 help: "whether [backups](backup.md#apps-state) include the state folders of a program that Bramble runs"
             ),

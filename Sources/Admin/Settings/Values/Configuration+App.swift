@@ -5,6 +5,11 @@ public import Wire
 extension Configuration {
     /// An `[[app]]` section: a user's program behind the reverse proxy.
     public struct App: Hashable, Sendable {
+        /// The database that Bramble runs for an app.
+        public enum Database: String, CaseIterable, Sendable {
+            case none, postgres
+        }
+
         /// The app's name.
         public var name = ""
         /// The path prefix routed to the app on every host; empty if it is routed only by host.
@@ -33,6 +38,10 @@ extension Configuration {
         public var memoryLimit: Int?
         /// The environment variables of a published program. The values are secret.
         public var environment: [String: String] = [:]
+        /// The database that it gets.
+        public var database = Database.none
+        /// The name of the home that has its data; empty until there are several homes.
+        public var home = ""
         /// Whether backups include the state folders of a published program.
         public var savesState = true
         /// How long a newly started program may take to respond.
@@ -51,6 +60,11 @@ extension Configuration {
 
         /// `routes` plus a root route for each of `hosts`.
         public var allRoutes: [HostPath] { hosts.map { HostPath(host: $0, path: "/") } + routes }
+
+        /// `backups`, after the home that has the app's data. Other homes run no copy, so their requests go there.
+        public var allBackups: [AppBackup] {
+            database == .none || home.isEmpty ? backups : [.home(home)] + backups.filter { $0 != .home(home) }
+        }
 
         /// The value of the key `port`, which is the port inside the container if there is one.
         var statedPort: UInt16? {
@@ -102,6 +116,11 @@ extension Configuration {
             let problem = SettingProblem("does nothing without check", advice: "Add it, such as check = \"/up\".")
             reader.report("\(section).check_host", .string(host.description), problem, severity: .warning)
         }
+        if !app.home.isEmpty, app.database == .none, !reader.hasErrors(in: "\(section).database") {
+            reader.report(
+                "\(section).home", .string(app.home), SettingProblem("does nothing without database"),
+                severity: .warning)
+        }
         if app.stripsPrefix, app.path.isEmpty, app.routes.isEmpty {
             let problem = SettingProblem("does nothing without path")
             reader.report("\(section).strip", .boolean(true), problem, severity: .warning)
@@ -145,7 +164,11 @@ extension Configuration.App: CustomStringConvertible {
             + (maxConcurrentRequests.map { ", limit \($0), queue \(DurationFormat.format(queueTimeout))" } ?? "")
             + (memoryLimit.map { ", memory \(SizeFormat.format($0))" } ?? "")
             + (startTimeout == .seconds(60) ? "" : ", start \(DurationFormat.format(startTimeout))")
-            + backups.map { ", backup \($0)" }.joined()
+            + backups.map { ", backup \($0)" }.joined() + dataDescription
+    }
+
+    private var dataDescription: String {
+        database == .none ? "" : ", database \(database.rawValue)" + (home.isEmpty ? "" : " in \(home)")
     }
 }
 
@@ -160,6 +183,14 @@ extension Configuration.App {
             throw SettingProblem(
                 "must be 1 to \(UpstreamReport.maxAppNameLength) small letters, digits and hyphens, such as \"guestbook\""
             )
+        }
+        return name
+    }
+
+    static func parseHome(_ node: TOMLNode) throws(SettingProblem) -> String {
+        let name = try SettingParser.string(node)
+        guard name.isEmpty || Home.isValidName(name) else {
+            throw SettingProblem("must be the name of a home, as `bramble home list` shows it")
         }
         return name
     }

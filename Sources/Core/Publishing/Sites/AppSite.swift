@@ -8,6 +8,7 @@ public enum AppSite {
     private static let tunnelSuffix = ".tunnel"
     private static let hugoSuffix = ".hugo"
     private static let imageSuffix = ".image"
+    private static let enginesSuffix = ".engines"
 
     /// Returns the pseudo host that stores an app's program; nil if the app's name gives no valid host name.
     public static func host(of app: String) -> HostName? { HostName(app + hostSuffix) }
@@ -52,6 +53,14 @@ public enum AppSite {
     /// Whether a pseudo host stores an image for builds.
     public static func isBuildImage(_ host: HostName) -> Bool { app(of: host)?.hasSuffix(imageSuffix) == true }
 
+    /// Returns the pseudo host that stores the database engines with a major version of PostgreSQL.
+    public static func host(ofEngines major: Int) -> HostName? { host(of: "\(major)" + enginesSuffix) }
+
+    /// Returns the major version whose engines a pseudo host stores; nil for any other host.
+    public static func engines(of host: HostName) -> Int? {
+        app(of: host).flatMap { $0.hasSuffix(enginesSuffix) ? Int($0.dropLast(enginesSuffix.count)) : nil }
+    }
+
     /// The pseudo host that carries the apps' state of a restore to the nodes.
     public static let restoredState = host(of: "state.restored")
 
@@ -62,6 +71,7 @@ public enum AppSite {
     public static func displayName(_ host: HostName) -> String {
         if host == restoredState { return "the apps' restored state" }
         if isBuildImage(host) { return "an image for builds" }
+        if let major = engines(of: host) { return "PostgreSQL \(major)" }
         if let version = hugo(of: host) { return "Hugo \(version)" }
         return tunnel(of: host).map { "the program of the tunnel \($0)" } ?? app(of: host).map { "the app \($0)" }
             ?? "\(host)"

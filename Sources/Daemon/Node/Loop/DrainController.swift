@@ -1,5 +1,6 @@
 internal import ClusterState
 internal import Exchange
+internal import FeatureKit
 internal import Logging
 internal import NodeCore
 internal import Settings
@@ -103,7 +104,8 @@ final class DrainController {
         guard driver.withNode({ $0.isDrainReportDue(at: now) }) else { return }
         reportOpenConnections(at: now)
         let hasChanged = driver.node.reportRequestsInFlight(
-            daemonState.snapshot.readTraffic?().requestsInFlight ?? 0, at: now)
+            (daemonState.snapshot.readTraffic?().requestsInFlight ?? 0) + (daemonState.hasMovableRole.value ? 1 : 0),
+            at: now)
         if hasChanged { sharing.update(at: now) }
     }
 

@@ -221,6 +221,6 @@ extension AppRoute {
             port: app.port)
         (stripsPrefix, policy, connectTimeout) = (app.stripsPrefix, app.balancingPolicy, app.connectTimeout)
         (queueTimeout, responseTimeout, idleTimeout) = (app.queueTimeout, app.responseTimeout, app.idleTimeout)
-        (maxInFlight, backups, routes) = (app.maxConcurrentRequests ?? .max, app.backups, app.routes)
+        (maxInFlight, backups, routes) = (app.maxConcurrentRequests ?? .max, app.allBackups, app.routes)
     }
 }

@@ -1,3 +1,4 @@
+internal import AppData
 internal import Balancing
 internal import Containers
 internal import FeatureKit
@@ -30,6 +31,7 @@ final class ProgramDeployer: Job {
     private let healthMonitor: AppHealthMonitor
     private let containers: ContainerJob?
     private let startFailures: StartFailureRecorder?
+    private let data: DataJob?
     private let dataDirectory: String
     private let store: ObjectStore
     private let changes: any NodeChanges
@@ -49,6 +51,7 @@ final class ProgramDeployer: Job {
         (store, changes, logger) = (context.sites.store, context.changes, context.logger)
         containers = context.jobs.first(ContainerJob.self)
         startFailures = context.jobs.first(StartFailureRecorder.self)
+        data = context.jobs.first(DataJob.self)
         setApps(configuration.programs)
         for app in ProgramDirectory.installedApps(in: dataDirectory) {
             healthMonitor.setProgramPort(programDirectory(app).environment?.port, of: app)
@@ -102,7 +105,7 @@ final class ProgramDeployer: Job {
     private func makeRollout(of app: String, running release: ReleaseID?) -> ProgramRollout {
         ProgramRollout(
             directory: programDirectory(app), healthMonitor: healthMonitor, containers: containers,
-            startFailures: startFailures, changes: changes, logger: logger,
+            startFailures: startFailures, data: data, changes: changes, logger: logger,
             isStopping: { self.state.withLock { $0.isStopping } }, update: RollingUpdate(current: release))
     }
 
@@ -136,7 +139,7 @@ final class ProgramDeployer: Job {
                 state.releases[app] != nil || outOfSync.contains(app) || rollout.update.current != nil
                     || rollout.update.isBusy
             }
-            let isBusy = !outOfSync.isEmpty || rollouts.values.contains { $0.isPacking || $0.update.isBusy }
+            let isBusy = !outOfSync.isEmpty || rollouts.values.contains { $0.isWaiting || $0.update.isBusy }
             let nextPoll = MonotonicClock.now().advanced(by: Self.pollInterval)
             // A retry stays overdue while its app awaits a release.
             let nextRetry = rollouts.values.compactMap(\.update.retryAt).min() ?? Instant(nanoseconds: .max)

@@ -1,3 +1,4 @@
+internal import AppData
 internal import Balancing
 internal import Containers
 internal import FeatureKit
@@ -20,12 +21,13 @@ struct ProgramRollout {
     let healthMonitor: AppHealthMonitor
     let containers: ContainerJob?
     let startFailures: StartFailureRecorder?
+    let data: DataJob?
     let changes: any NodeChanges
     let logger: Logger
     let isStopping: () -> Bool
     private(set) var update: RollingUpdate
-    /// Whether the next release's image is being packed. That takes minutes, so it doesn't block the other apps.
-    private(set) var isPacking = false
+    /// Whether it waits for its database, or for its image to be packed. That takes minutes, so it doesn't block other apps.
+    private(set) var isWaiting = false
     /// The release that this node has rolled back cluster-wide. It is removed from the release list, so that nobody
     /// returns to it.
     private(set) var rolledBack: ReleaseID?
@@ -40,16 +42,25 @@ struct ProgramRollout {
     ///   - release: The cluster's current release, as far as this node has it.
     ///   - isAwaitingRelease: Whether the newest release has not reached this node yet.
     mutating func reconcile(_ settings: Configuration.App?, release: ReleaseID?, isAwaitingRelease: Bool) {
-        isPacking = false
+        isWaiting = false
         // A restart that has begun is finished, because the next release may take long to arrive.
         guard !isAwaitingRelease || update.isOutOfService else {
+            return healthMonitor.releaseLock(of: app, for: .rollout)
+        }
+        var settings = settings
+        let access = settings.flatMap { data?.access(of: $0) }
+        if access == .elsewhere { settings = nil }
+        // The owner's own variables win.
+        settings?.environment.merge(access?.variables ?? [:]) { own, _ in own }
+        if case .waiting(let variables) = access, release != nil, variables == nil || !update.isOutOfService {
+            isWaiting = true
             return healthMonitor.releaseLock(of: app, for: .rollout)
         }
         let desired = settings.flatMap { settings in
             guard let release else { return isAwaitingRelease ? update.current : nil }
             return containers?.isAllowed(release, for: settings) == false ? update.current : release
         }
-        while !isPacking, let step = nextStep(settings, desired: desired) {
+        while !isWaiting, let step = nextStep(settings, desired: desired) {
             do throws(ProgramDirectory.Failure) { try execute(step, settings, desired: desired) } catch {
                 logger.error("the program of \(app) can't be changed on this node: \(error)")
                 guard recover(from: error, in: step, desired: desired) else { break }
@@ -85,10 +96,10 @@ struct ProgramRollout {
     {
         switch step {
         case .unpack(let release):
-            do throws(ImageFailure) { isPacking = try containers?.isReady(release) == false } catch {
+            do throws(ImageFailure) { isWaiting = try containers?.isReady(release) == false } catch {
                 throw ProgramDirectory.Failure(description: error.description)
             }
-            if isPacking { return }
+            if isWaiting { return }
             try directory.unpack(release)
             update.didUnpack(release, at: MonotonicClock.now())
         case .drain:

@@ -9,9 +9,19 @@ struct AppConditions {
     let app: AppStatus
     /// Whether its image is only fetched once the owner publishes something.
     let awaitsUpload: Bool
+    /// Whether its data is in another home, which alone runs it.
+    var isElsewhere = false
 
     var all: [Condition] {
-        [awaitsImage ? nil : down ?? degraded, rejectedRelease, rejectedSettings, missing].compactMap { $0 }
+        guard !isElsewhere else {
+            guard !app.upstreams.contains(where: { $0.state == .backup }) else { return [] }
+            return [
+                Condition(
+                    .appDown, app.name,
+                    message: "The app \(app.name) runs in the home that has its data, and that doesn't answer.")
+            ]
+        }
+        return [awaitsImage ? nil : down ?? degraded, rejectedRelease, rejectedSettings, missing].compactMap { $0 }
     }
 
     /// A first download can take an hour. If it fails, the image has a condition of its own.

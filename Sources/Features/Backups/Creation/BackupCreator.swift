@@ -73,7 +73,8 @@ final class BackupCreator: Sendable {
         try planner.addSites(to: &index)
         let missingReleases = index.missing
         await addStates(of: configuration.programs, node, to: &index)
-        let source = StoreBackupSource(store: store, states: states)
+        let source = StoreBackupSource(
+            store: store, states: states, databases: context.jobs.first((any DatabaseAccess).self))
         // The survey may have revealed a loss. The other records must match the releases that were planned.
         var records = node.records
         for record in context.node.view.node?.records.all ?? []
@@ -113,6 +114,10 @@ final class BackupCreator: Sendable {
         guard !included.isEmpty else { return }
         let survey = await states.survey(included, of: node)
         index.states = survey.states
+        let sizes =
+            context.jobs.first((any DatabaseAccess).self)?.databaseSizes.filter { included.contains($0.key) } ?? [:]
+        index.databases =
+            sizes.isEmpty ? nil : sizes.sorted { $0.key < $1.key }.map { .init(databaseOf: $0, bytes: $1) }
         // Only a program that Bramble runs gets a state folder, which outlasts the program's removal.
         let hasProgram = node.site.hosts.contains { $0.site.flatMap(AppSite.app(of:)).map(included.contains) == true }
         if hasProgram || !survey.states.isEmpty { index.missing += survey.failures }

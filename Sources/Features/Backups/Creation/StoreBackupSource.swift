@@ -1,4 +1,5 @@
 internal import Backups
+internal import FeatureKit
 internal import Glibc
 internal import Releases
 
@@ -9,6 +10,7 @@ struct StoreBackupSource: BackupSource {
 
     let store: ObjectStore
     let states: AppStateCollector
+    let databases: (any DatabaseAccess)?
 
     private static let chunkSize: UInt64 = 64 << 10
 
@@ -30,7 +32,8 @@ struct StoreBackupSource: BackupSource {
     }
 
     func read(_ state: BackupIndex.AppState, to sink: Sink) async throws -> AppStateEnd {
-        try await states.read(state, to: sink)
+        guard state.isDatabase, let databases else { return try await states.read(state, to: sink) }
+        return AppStateEnd(problem: try await databases.dumpDatabase(of: state.app, to: sink))
     }
 
     private func open(_ id: ObjectID) -> (descriptor: Int32, size: UInt64)? {

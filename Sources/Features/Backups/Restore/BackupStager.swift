@@ -10,6 +10,7 @@ struct BackupStager {
     private var snapshot: ClusterSnapshot?
     private var state: BackupIndex.AppState?
     private var stateFolders: [SavedCluster.StateFolder] = []
+    private var databases: [String: ObjectID] = [:]
     /// Whether the store has the current object already.
     private var isKnown = false
 
@@ -31,7 +32,7 @@ struct BackupStager {
             snapshot, leaseIdentity: snapshot.leaseIdentity,
             main: summary.index.sites.first { $0.host == nil }?.current.flatMap { ReleaseID($0) },
             stateFolders: stateFolders, objects: try stager.commit())
-        cluster.index = summary.index
+        (cluster.index, cluster.databases) = (summary.index, databases)
         cluster.notes =
             summary.missing + summary.warnings
             + summary.index.optedOut.map { "The backup has no state of the app \($0), as its settings say." }
@@ -55,6 +56,7 @@ struct BackupStager {
         case .appStateEnd(let end):
             let (object, size) = try stager.finishObject()
             guard end.problem == nil, let state, let node = NodeID(state.nodeID) else { return }
+            guard !state.isDatabase else { return databases[state.app] = object }
             stateFolders.append(.init(node: node, nodeName: state.node, app: state.app, object: object, size: size))
         case .data(let bytes): if !isKnown { try stager.write(bytes) }
         }

@@ -54,7 +54,9 @@ struct RestoreExecutor {
                 throw RestoreFailure(message: "This node can't write to its card.")
             }
             try await restoreState()
-            for site in plan.saved.sites where site.isProgram { try await restore(site) }
+            for site in plan.saved.sites where site.isEngines { try await restore(site) }
+            await plan.databases.run(context, journal: &journal, reportStep: reportStep)
+            for site in plan.saved.sites where site.isProgram && !site.isEngines { try await restore(site) }
             if let links = plan.links { try await updateSite { ((), links.storeReceipts(in: &$0, at: $1)) } }
             if plan.isBlank { try await restoreJobStates() }
             try await restoreSettings(

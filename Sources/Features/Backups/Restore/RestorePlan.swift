@@ -24,6 +24,7 @@ struct RestorePlan: Sendable {
     /// Whether the credentials among the settings are restored.
     let restoresSecrets: Bool
     let restoresState: Bool
+    private let restoresDatabases: Bool
     let keepsAdded: Bool?
     let adminPassword: SavedCredentials.AdminPassword
     let settings: SettingsRestore
@@ -85,12 +86,19 @@ struct RestorePlan: Sendable {
             edits: settings.held + (links?.edits(for: confirmed) ?? []), leaseIdentity: identity?.seed,
             hasAppliedNames: settings.appliesHeldNames, removesAdded: !(options.keepAdded ?? !isBlank))
         let selection = try StateSelection(saved, stated: options.nodes ?? [:], node: node, isBlank: isBlank)
+        // The state of a replaced Pi comes from an earlier backup, and the databases have survived without it.
+        restoresDatabases =
+            restoresState && (isBlank || options.nodes?.isEmpty != false && CardStateReport(node: node).lost.isEmpty)
         (states, skippedStates) = (selection.states, selection.skipped)
         let restored = values.applying(edits)
         closedReleases = saved.sites.compactMap { site in
             site.current.flatMap { restoring.closedPages(of: $0.edition.release, site.host, in: restored, at: node) }
         }
         try checkSites()
+    }
+
+    var databases: DatabaseRestore {
+        DatabaseRestore(dumps: saved.databases, isWanted: restoresDatabases, isBlank: isBlank)
     }
 
     /// The one change of the settings.

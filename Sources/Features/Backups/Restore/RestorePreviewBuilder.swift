@@ -68,7 +68,8 @@ struct RestorePreviewBuilder {
             + saved.damagedSites.map {
                 "The restore skips \($0), because some of its files are missing from the backup."
             }
-            + plan.settings.notes + siteNotes + lossNotes + credentialNotes + stateNotes + nodeNotes
+            + plan.settings.notes + siteNotes + lossNotes + credentialNotes + stateNotes + plan.databases.notes
+            + nodeNotes
     }
 
     /// The backup's credentials. Those that the cluster has already are neither restored nor left out.

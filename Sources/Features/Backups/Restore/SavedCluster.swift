@@ -28,6 +28,8 @@ struct SavedCluster: Sendable {
     /// The sites whose current release is incomplete, as messages call them.
     private(set) var damagedSites: [String] = []
     private(set) var stateFolders: [StateFolder]
+    /// The dump of each app's database.
+    var databases: [String: ObjectID] = [:]
     /// Nil for a data folder.
     var index: BackupIndex?
     /// What the file lacks, in full sentences.
@@ -125,4 +127,5 @@ extension SavedSite {
 
     /// Whether it is the program of an app or a tunnel.
     var isProgram: Bool { host.flatMap(AppSite.app) != nil }
+    var isEngines: Bool { host.flatMap(AppSite.engines) != nil }
 }

@@ -18,9 +18,7 @@ struct GetContainerSupport: ControlOperation {
         /// Describes this node. Blocks.
         init(dataPath: String) {
             (processor, freeBytes) = (Processor.current.rawValue, Directory.freeBytes(in: dataPath))
-            let text = String(decoding: (try? WholeFile.read("/proc/meminfo", limit: 64 << 10)) ?? [], as: UTF8.self)
-            let words = text.split(separator: "\n").first { $0.hasPrefix("MemAvailable:") }?.split(separator: " ")
-            availableMemory = words?.dropFirst().first.flatMap { UInt64($0) }.map { $0 << 10 }
+            availableMemory = SystemMemory.read()?.available
         }
     }
 

@@ -1,4 +1,5 @@
 internal import ClusterState
+internal import FeatureKit
 internal import LinuxPlatform
 
 /// The images in which uploaded projects were built lately. They stay in the store, as those in the settings do.

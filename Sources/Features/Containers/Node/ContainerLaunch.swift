@@ -12,6 +12,8 @@ struct ContainerLaunch: Encodable, Equatable {
     /// Whether there is a folder.
     var program: Bool
     var `public`: Bool
+    /// True if it may reach the databases. Nil otherwise, so that the launch of other apps stays the same.
+    var database: Bool?
 
     /// The port of an image that names none. The program finds it in `PORT`.
     static let defaultPort: UInt16 = 8000
@@ -24,6 +26,7 @@ struct ContainerLaunch: Encodable, Equatable {
         (env, volumes, program, `public`) = (
             app.environment, settings.volumes, release.program != nil, settings.isService
         )
+        database = app.database == .none ? nil : true
         hostname = settings.isService ? ClusterNetwork.label(of: node) + ".internal" : nil
     }
 

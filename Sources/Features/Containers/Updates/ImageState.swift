@@ -1,7 +1,6 @@
 internal import ClusterState
 internal import ControlAPI
 internal import FeatureKit
-internal import JobCoordination
 internal import NodeCore
 internal import Releases
 internal import Settings
@@ -120,21 +119,5 @@ struct ImageActivity: Codable, Equatable, Sendable {
         // In a task of its own, because this one may be cancelled.
         if latest.value != nil { _ = await Task { await context.node.setState([], for: key(of: app)) }.value }
         return result
-    }
-}
-
-extension SharedRecords {
-    /// Decodes a job state as JSON.
-    func value<Value: Decodable>(_ type: Value.Type, at key: String) -> Value? {
-        jobState(key).flatMap { try? JSONCoding.decode(type, from: $0) }
-    }
-}
-
-extension NodeAccess {
-    /// Stores a job state as JSON. Returns whether this node has it.
-    @discardableResult
-    func setValue(_ value: some Encodable, at key: String) async -> Bool {
-        guard let bytes = try? JSONCoding.encode(value) else { return false }
-        return await setState(bytes, for: key)
     }
 }

@@ -84,6 +84,7 @@ final class PowerCommand: Sendable {
         defer { isPending.store(false, ordering: .sequentiallyConsistent) }
         // An accepted request is executed even if the daemon is stopping meanwhile.
         _ = await sleepUnlessCancelled(Self.replyDelay)
+        for case let job as any HandoverJob in context.jobs { await job.handOver() }
         do { try await SystemHelper.call(action.rawValue) } catch {
             // The shutdown may end the helper before it has responded. Then the daemon is being stopped, too.
             if !error.isReported, !(await sleepUnlessCancelled(context.machine.maxShutdownDuration)) { return }

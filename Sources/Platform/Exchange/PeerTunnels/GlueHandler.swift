@@ -1,10 +1,10 @@
-internal import NIOCore
+package import NIOCore
 
 /// One of a pair of handlers that relay bytes between two channels. Each reads only while its partner's channel is
 /// writable.
-final class GlueHandler: ChannelInboundHandler {
-    typealias InboundIn = ByteBuffer
-    typealias OutboundOut = ByteBuffer
+package final class GlueHandler: ChannelInboundHandler {
+    package typealias InboundIn = ByteBuffer
+    package typealias OutboundOut = ByteBuffer
 
     /// Whether the channel uses TLS. The TLS handler takes a `ByteBuffer`, and a plain socket takes `IOData`.
     private let isEncrypted: Bool
@@ -15,23 +15,23 @@ final class GlueHandler: ChannelInboundHandler {
     private init(isEncrypted: Bool) { self.isEncrypted = isEncrypted }
 
     /// Creates a matched pair for two channels on the same event loop.
-    static func pair(isEncrypted: (Bool, Bool)) -> (GlueHandler, GlueHandler) {
+    package static func pair(isEncrypted: (Bool, Bool)) -> (GlueHandler, GlueHandler) {
         let pair = (GlueHandler(isEncrypted: isEncrypted.0), GlueHandler(isEncrypted: isEncrypted.1))
         (pair.0.partner, pair.1.partner) = (pair.1, pair.0)
         return pair
     }
 
-    func handlerAdded(context: ChannelHandlerContext) {
+    package func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
         partner?.readIfPartnerWritable()
         readIfPartnerWritable()
     }
 
-    func handlerRemoved(context: ChannelHandlerContext) { (self.context, partner) = (nil, nil) }
+    package func handlerRemoved(context: ChannelHandlerContext) { (self.context, partner) = (nil, nil) }
 
-    func channelRead(context: ChannelHandlerContext, data: NIOAny) { partner?.write(unwrapInboundIn(data)) }
+    package func channelRead(context: ChannelHandlerContext, data: NIOAny) { partner?.write(unwrapInboundIn(data)) }
 
-    func channelReadComplete(context: ChannelHandlerContext) {
+    package func channelReadComplete(context: ChannelHandlerContext) {
         partner?.context?.flush()
         if !isEncrypted { QuickAck.enable(context.channel) }
         hasPendingRead = true
@@ -52,11 +52,11 @@ final class GlueHandler: ChannelInboundHandler {
         context?.write(isEncrypted ? NIOAny(bytes) : NIOAny(IOData.byteBuffer(bytes)), promise: nil)
     }
 
-    func channelWritabilityChanged(context: ChannelHandlerContext) {
+    package func channelWritabilityChanged(context: ChannelHandlerContext) {
         if context.channel.isWritable, let partner, partner.hasPendingRead { partner.readIfPartnerWritable() }
     }
 
-    func channelInactive(context: ChannelHandlerContext) {
+    package func channelInactive(context: ChannelHandlerContext) {
         let partner = partner
         self.partner = nil
         // Flush all relayed bytes before closing the partner's channel.
@@ -70,5 +70,5 @@ final class GlueHandler: ChannelInboundHandler {
         context.fireChannelInactive()
     }
 
-    func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
+    package func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
 }

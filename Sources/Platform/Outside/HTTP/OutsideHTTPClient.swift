@@ -10,12 +10,35 @@ internal import Synchronization
 ///
 /// Its connections end when it is released.
 public final class OutsideHTTPClient: OutsideHTTPTransport {
+    /// A client certificate with its key, and the private CA that the servers' certificates come from. All are PEM.
+    public struct Identity: Sendable {
+        let authority: String, certificate: String, key: String
+
+        /// Creates an identity.
+        public init(authority: String, certificate: String, key: String) {
+            (self.authority, self.certificate, self.key) = (authority, certificate, key)
+        }
+
+        /// Trusts any server of the CA, whatever its name, and none if a text isn't valid.
+        fileprivate var configuration: TLSConfiguration {
+            var tls = TLSConfiguration.makeClientConfiguration()
+            tls.certificateVerification = .noHostnameVerification
+            tls.trustRoots = .certificates((try? NIOSSLCertificate.fromPEMBytes(Array(authority.utf8))) ?? [])
+            tls.certificateChain = ((try? NIOSSLCertificate.fromPEMBytes(Array(certificate.utf8))) ?? []).map {
+                .certificate($0)
+            }
+            tls.privateKey = (try? NIOSSLPrivateKey(bytes: Array(key.utf8), format: .pem)).map { .privateKey($0) }
+            return tls
+        }
+    }
+
     /// The max number of connections to one server. They are kept alive, and further requests wait.
     static let maxConnectionsPerHost = 16
 
     private let userAgent: String
     private let idleTimeout: Duration?
     private let trustRootsFile: String?
+    private let identity: Identity?
     private let started = Mutex<HTTPClient?>(nil)
 
     /// Creates a client.
@@ -23,7 +46,12 @@ public final class OutsideHTTPClient: OutsideHTTPTransport {
     ///   - userAgent: The program's name and version.
     ///   - trustRootsFile: A file of root certificates for verifying servers; nil for the system's.
     ///   - idleTimeout: How long a request may make no progress; nil for only the request's own timeout.
-    public init(userAgent: String = "bramble", trustRootsFile: String? = nil, idleTimeout: Duration? = nil) {
+    ///   - identity: For mutual TLS. It replaces the root certificates.
+    public init(
+        userAgent: String = "bramble", trustRootsFile: String? = nil, idleTimeout: Duration? = nil,
+        identity: Identity? = nil
+    ) {
+        self.identity = identity
         self.idleTimeout = idleTimeout
         self.userAgent = userAgent
         self.trustRootsFile = trustRootsFile
@@ -86,6 +114,7 @@ public final class OutsideHTTPClient: OutsideHTTPTransport {
                 tls.trustRoots = .file(trustRootsFile)
                 configuration.tlsConfiguration = tls
             }
+            if let identity { configuration.tlsConfiguration = identity.configuration }
             let group = OutsideThread.eventLoops
             let client = HTTPClient(eventLoopGroupProvider: .shared(group), configuration: configuration)
             started = client

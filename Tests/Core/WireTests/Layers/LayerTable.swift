@@ -44,6 +44,8 @@ struct Layer: Sendable {
         .feature("Internet"),
         .feature("Apps"),
         .feature("DeploySources", folder: "Sources", others: ["FoundationEssentials", "SystemPackage"]),
+        .feature(
+            "AppData", folder: "Data", others: ["FoundationEssentials", "NIOCore", "NIOPosix", "SwiftASN1", "X509"]),
         .feature("Containers"),
         .feature("Maintenance", others: ["FoundationEssentials", "SystemPackage"]),
         .feature("Telemetry"),

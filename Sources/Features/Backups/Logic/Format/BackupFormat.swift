@@ -36,9 +36,11 @@ public enum BackupFormat {
         return AppSite.app(of: host).map { "programs/\($0)/" } ?? "sites/\(host)/"
     }
 
-    /// Returns the folder with the parts of a state folder's tar.
+    /// Returns the folder with the parts of a state folder's tar, or of a database's dump.
     static func folder(of state: BackupIndex.AppState) -> String {
-        "state/\(state.app)/\(isPlainName(state.node) ? state.node : "node")-\(state.nodeID.prefix(8))/"
+        state.isDatabase
+            ? "databases/\(state.app)/"
+            : "state/\(state.app)/\(isPlainName(state.node) ? state.node : "node")-\(state.nodeID.prefix(8))/"
     }
 
     /// Returns the name of a part. The names sort in the order of the parts.

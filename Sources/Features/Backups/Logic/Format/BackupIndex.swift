@@ -58,7 +58,7 @@ public struct BackupIndex: Codable, Hashable, Sendable {
         public var hostName: HostName? { host.flatMap { HostName($0) } }
     }
 
-    /// One app's state folder on one node.
+    /// One app's state folder on one node, or its database.
     public struct AppState: Codable, Hashable, Sendable {
         /// The app's name.
         public var app: String
@@ -73,6 +73,16 @@ public struct BackupIndex: Codable, Hashable, Sendable {
         public init(app: String, node: String, nodeID: NodeID, bytes: UInt64) {
             (self.app, self.node, self.nodeID, self.bytes) = (app, node, nodeID.description, bytes)
         }
+
+        /// Creates the entry of an app's database, which belongs to no node.
+        public init(databaseOf app: String, bytes: UInt64) {
+            self.init(app: app, node: "", nodeID: Self.noNode, bytes: bytes)
+        }
+
+        /// Whether this is a database, whose content is a dump and not a tar.
+        public var isDatabase: Bool { nodeID == Self.noNode.description }
+
+        private static let noNode = NodeID(high: 0, low: 0)
 
         enum CodingKeys: String, CodingKey {
             case app, node, bytes
@@ -100,6 +110,8 @@ public struct BackupIndex: Codable, Hashable, Sendable {
     public var objects = 0
     /// The state folders.
     public var states: [AppState] = []
+    /// The databases; nil for none. They have a field of their own, so that older versions skip them.
+    public var databases: [AppState]?
     /// The apps whose settings leave their state out.
     public var optedOut: [String] = []
     /// What was known to be missing at the start, a sentence for each. ``BackupSummary/missing`` has later failures too.
@@ -111,7 +123,7 @@ public struct BackupIndex: Codable, Hashable, Sendable {
     }
 
     enum CodingKeys: String, CodingKey {
-        case format, version, time, program, node, nodes, sites, objects, states, missing
+        case format, version, time, program, node, nodes, sites, objects, states, databases, missing
         case storeBytes = "store_bytes"
         case optedOut = "opted_out"
     }
@@ -119,8 +131,12 @@ public struct BackupIndex: Codable, Hashable, Sendable {
     /// The IDs of all releases.
     public var releaseIDs: Set<ReleaseID> { Set(sites.flatMap(\.releases).compactMap(\.releaseID)) }
 
+    /// The state folders, and then the databases.
+    var allStates: [AppState] { states + (databases ?? []) }
+
     /// Throws if a name is invalid or a limit is exceeded.
     func validate() throws(BackupError) {
+        let states = allStates
         guard (0...BackupFormat.maxObjects).contains(objects), storeBytes <= BackupFormat.maxBytes,
             states.count <= BackupFormat.maxStates, states.allSatisfy({ $0.bytes <= BackupFormat.maxBytes })
         else { throw .damaged("its index exceeds a limit") }

@@ -168,7 +168,7 @@ public struct BackupReader {
         case .end:
             let end = try BackupFormat.decode(BackupEnd.self, from: bytes, name: BackupFormat.endName)
             guard end == expectedEnd else { throw .damaged("it doesn't match its checksum") }
-            guard let index, hasCluster, releases.isComplete, stateEnds.count == index.states.count else {
+            guard let index, hasCluster, releases.isComplete, stateEnds.count == index.allStates.count else {
                 throw .damaged("it lacks something that its index lists")
             }
             summary = BackupSummary(index: index, stateEnds: stateEnds, checksum: end.sha256)
@@ -188,7 +188,7 @@ public struct BackupReader {
         guard header.version <= BackupFormat.version else { throw .newerFormat }
         let index = try BackupFormat.decode(BackupIndex.self, from: bytes, name: BackupFormat.indexName)
         try index.validate()
-        for state in index.states { statesByFolder[BackupFormat.folder(of: state)] = state }
+        for state in index.allStates { statesByFolder[BackupFormat.folder(of: state)] = state }
         (self.index, releases) = (index, ReleaseTracker(index))
         events.append(.index(index))
     }

@@ -13,6 +13,8 @@ enum BackupReadme {
         state/APP/NODE/   each app's state folder on each node, as a tar in parts. To unpack one:
                               mkdir unpacked && cat state/APP/NODE/*.part | tar x -C unpacked
                           If end.json in that folder names a problem, the copy is incomplete.
+        databases/APP/    each app's database, as a dump in parts. To read one with PostgreSQL's pg_restore:
+                              cat databases/APP/*.part | pg_restore --no-owner --file=-
         settings.toml     the settings, without secrets
         cluster.json      the settings with their secrets, and tokens, passwords and certificates
         index.json        what the backup has, and what is missing from it

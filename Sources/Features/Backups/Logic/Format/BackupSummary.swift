@@ -31,9 +31,11 @@ public struct BackupSummary: Hashable, Sendable {
     /// Everything that the backup lacks, a sentence for each. Untrusted text.
     public var missing: [String] {
         index.missing
-            + index.states.compactMap { state in
+            + index.allStates.compactMap { state in
                 stateEnds[state]?.problem.map {
-                    "The state of the app \(state.app) on \(state.node) is missing: \($0)."
+                    state.isDatabase
+                        ? "The database of the app \(state.app) is missing: \($0)."
+                        : "The state of the app \(state.app) on \(state.node) is missing: \($0)."
                 }
             }
     }

@@ -68,7 +68,7 @@ public struct BackupWriter {
         }
         for release in remaining.sorted() { try await add(release, filesIn: nil, to: sink) }
         var stateEnds: [BackupIndex.AppState: AppStateEnd] = [:]
-        for state in index.states { stateEnds[state] = try await add(state, to: sink) }
+        for state in index.allStates { stateEnds[state] = try await add(state, to: sink) }
         let end = checksum.end
         try await add(BackupFormat.endName, BackupFormat.encode(end), to: sink)
         try await sink((output + TarHeader.endOfArchive)[...])

@@ -16,6 +16,8 @@ const choiceLabels = {
   off: "Off",
   nearest: "The one that got the request",
   "round-robin": "Each in turn",
+  none: "None",
+  postgres: "PostgreSQL",
   sticky: "The same one for each visitor",
 };
 

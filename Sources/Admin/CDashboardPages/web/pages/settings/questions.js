@@ -40,6 +40,8 @@ const sections = {
     balance: ["Which Pi answers", "An app that keeps sessions in memory needs the same Pi for each visitor"],
     limit: ["Most requests at once"],
     backup: ["Who answers if no Pi can"],
+    database: ["Its database", "Bramble runs it on up to three Pis, and gives the app its address in `DATABASE_URL`"],
+    home: ["The home that has its database"],
     save_state: ["Back up its data"],
     start_timeout: ["Time to start"],
     connect_timeout: ["Time to connect"],

@@ -59,6 +59,7 @@ RULES
 }
 
 # start_network FORWARD [OPTION...]: starts pasta in the background. FORWARD is `none`, or ADDRESS/PORT:PORT into the container.
+# With `host_port`, the container reaches that port of the node at 127.0.0.1.
 start_network() {
     local user=$((base + 65536)) as_user
     as_user=(setpriv --reuid="$user" --regid="$user" --clear-groups)
@@ -69,7 +70,7 @@ start_network() {
     # Without an address of its own, pasta would give the container the floating address.
     "${as_user[@]}" --inh-caps=+net_bind_service --ambient-caps=+net_bind_service pasta --foreground --quiet --config-net --ipv4-only \
         --address "$own_address" --netmask 29 --gateway "$gateway" --no-map-gw --dns-forward "$resolver" \
-        "${@:2}" --tcp-ports "$1" --udp-ports none --tcp-ns none --udp-ns none "$holder" </dev/null >&2 8>&- &
+        "${@:2}" --tcp-ports "$1" --udp-ports none --tcp-ns "${host_port:-none}" --udp-ns none "$holder" </dev/null >&2 8>&- &
     pasta=$!
     until grep --quiet --perl-regexp '^\S+\t00000000\t' "/proc/$holder/net/route"; do kill -0 "$pasta" && sleep 0.02 || return; done
     # If the node has no route yet, pasta ignores --address.

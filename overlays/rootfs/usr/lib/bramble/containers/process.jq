@@ -26,6 +26,7 @@ $image[0] as $image
   volumes: ([$image.volumes[], .volumes[]? | path] | unique),
   signal: (($image.signal | select(test("\\A[A-Z0-9+]{1,16}\\z"))) // "TERM"),
   public: (.public == true),
+  database: (.database == true),
   port: $port,
   program: (.program == true)
 }

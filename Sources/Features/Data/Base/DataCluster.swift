@@ -1,0 +1,86 @@
+internal import ControlAPI
+internal import Wire
+
+/// What a majority of etcd has confirmed: its members, Patroni's keys, and Bramble's own.
+struct DataCluster: Equatable, Sendable {
+    /// What a node's Patroni says about its PostgreSQL.
+    struct Server: Decodable, Equatable, Sendable {
+        struct Tags: Decodable, Equatable, Sendable {
+            var engines: String?
+        }
+
+        var tags: Tags?
+        var state: String?
+        var replicationState: String?
+        /// Its position in the write-ahead log, in bytes.
+        var position: UInt64?
+
+        var isStreaming: Bool { replicationState == "streaming" }
+
+        enum CodingKeys: String, CodingKey {
+            case tags, state
+            case replicationState = "replication_state"
+            case position = "xlog_location"
+        }
+    }
+
+    static let scope = "bramble"
+    static let copiesKey = "/bramble/copies"
+    static let databasesKey = "/bramble/databases"
+    static let patroniConfigKey = patroniPrefix + "config"
+    private static let patroniPrefix = "/service/\(scope)/"
+
+    var placement = Placement()
+    /// The nodes whose Patroni is running.
+    var servers: [NodeID: Server] = [:]
+    /// The replicas that count for a synchronous commit.
+    var synchronous: [NodeID] = []
+    /// The size of each app's database, in bytes; nil until the primary has listed them.
+    var databases: [String: UInt64]?
+    /// Patroni's settings for all nodes.
+    var patroniConfig: String?
+    /// The etcd that has answered.
+    let endpoint: IPAddress
+
+    init(keys: [String: String], members: [Placement.Member], endpoint: IPAddress) {
+        func decode<Value: Decodable>(_ type: Value.Type, _ key: String) -> Value? {
+            keys[key].flatMap { try? JSONCoding.decode(type, from: $0.utf8) }
+        }
+        struct Sync: Decodable {
+            let standbys: String?
+
+            enum CodingKeys: String, CodingKey { case standbys = "sync_standby" }
+        }
+        self.endpoint = endpoint
+        placement = Placement(
+            copies: (keys[Self.copiesKey] ?? "").split(separator: " ").compactMap { NodeID($0) }, members: members,
+            primary: keys[Self.patroniPrefix + "leader"].flatMap(EngineAddress.node(in:)))
+        for key in keys.keys where key.hasPrefix(Self.patroniPrefix + "members/") {
+            if let node = EngineAddress.node(in: String(key.suffix(33))) { servers[node] = decode(Server.self, key) }
+        }
+        synchronous = (decode(Sync.self, Self.patroniPrefix + "sync")?.standbys ?? "").split(separator: ",")
+            .compactMap { EngineAddress.node(in: String($0)) }
+        (databases, patroniConfig) = (decode([String: UInt64].self, Self.databasesKey), keys[Self.patroniConfigKey])
+    }
+
+    /// Whether a commit waits for a replica even if none is there.
+    var isStrict: Bool { patroniConfig == EngineConfiguration.shared(isStrict: true) }
+
+    /// Whether it should. That starts once a replica can confirm, so that a first copy doesn't hold up the writes.
+    var needsStrictMode: Bool {
+        placement.copies.count == Placement.maxCopies && (isStrict || placement.survivesAnyLoss && !synchronous.isEmpty)
+    }
+
+    /// Returns how many bytes of the log a replica lacks; nil if that isn't known.
+    func lag(of node: NodeID) -> UInt64? {
+        guard let ahead = placement.primary.flatMap({ servers[$0]?.position }), let own = servers[node]?.position else {
+            return nil
+        }
+        return ahead > own ? ahead - own : 0
+    }
+
+    /// Returns the replica that should take over from the primary, among `nodes`.
+    func successor(among nodes: [NodeID]) -> NodeID? {
+        synchronous.first { nodes.contains($0) && placement.copies.contains($0) && servers[$0]?.isStreaming == true }
+    }
+}

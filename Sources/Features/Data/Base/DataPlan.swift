@@ -1,0 +1,65 @@
+internal import ClusterState
+internal import ControlAPI
+internal import Crypto
+internal import FeatureKit
+internal import JobCoordination
+internal import Wire
+
+/// What the nodes of a home must agree on before etcd runs. It is a job state, and each node keeps a copy beside its data.
+///
+/// It is only written when the first app needs data, and when the owner forces a node to carry on.
+struct DataPlan: Codable, Hashable, Sendable {
+    /// Counts from 1.
+    var number: Int
+    /// Tells apart the plans that both sides of a split have made.
+    var nonce: String
+    /// The node that starts this generation's etcd, and has its first copy.
+    var founder: String
+    /// The generation whose data the founder carries on with; nil for an empty database.
+    var parent: String?
+    /// PostgreSQL's major version.
+    var major: Int
+    /// All passwords and keys are derived from it.
+    var secret: String
+
+    static let key = "data/plan"
+    /// The key of the last generation whose etcd has run. After that, not even its founder may start another one.
+    static let foundedKey = "data/founded"
+
+    /// The key of the apps that have a database in this home. Unlike etcd, it can be read while the engines are stopped.
+    static let databasesKey = "data/databases"
+
+    /// The name of the generation, and of its folder on each node.
+    var generation: String { "\(number)-\(nonce)" }
+
+    init(founder: NodeID, major: Int) {
+        (number, nonce, secret) = (1, Self.random(bytes: 8), Self.random(bytes: 32))
+        (self.founder, self.major) = ("\(founder)", major)
+    }
+
+    /// Returns the plan with which `founder` carries on alone, with its data of the generation `parent`.
+    func successor(founder: NodeID, parent: String?) -> Self {
+        var plan = self
+        (plan.number, plan.nonce, plan.parent, plan.founder) = (number + 1, Self.random(bytes: 8), parent, "\(founder)")
+        return plan
+    }
+
+    /// Returns 32 bytes that only depend on the secret and the purpose.
+    func derive(_ purpose: String) -> [UInt8] {
+        Array(HMAC<SHA256>.authenticationCode(for: Array(purpose.utf8), using: SymmetricKey(data: Array(secret.utf8))))
+    }
+
+    /// Returns the password of one of PostgreSQL's roles. It is the same in later generations.
+    func password(of role: String) -> String { Self.hexadecimal(derive("password \(role)").prefix(16)) }
+
+    private static func random(bytes: Int) -> String { hexadecimal((0..<bytes).map { _ in .random(in: 0...255) }) }
+
+    private static func hexadecimal(_ bytes: some Sequence<UInt8>) -> String {
+        bytes.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
+    }
+}
+
+extension SharedRecords {
+    var dataPlan: DataPlan? { value(DataPlan.self, at: DataPlan.key) }
+    var databaseNames: [String] { value([String].self, at: DataPlan.databasesKey) ?? [] }
+}

@@ -1,0 +1,115 @@
+internal import ControlAPI
+internal import FoundationEssentials
+internal import Outside
+internal import Wire
+
+/// Calls the JSON APIs of etcd and Patroni on any node, with a generation's client certificate.
+struct EngineClient: Sendable {
+    private struct Range: Decodable {
+        struct Pair: Decodable {
+            let key: Data
+            let value: Data?
+        }
+
+        let kvs: [Pair]?
+    }
+
+    private struct MemberList: Decodable {
+        struct Member: Decodable {
+            let id: String
+            let name: String?
+            let peerURLs: [String]
+            let isLearner: Bool?
+
+            enum CodingKeys: String, CodingKey {
+                case name, peerURLs, isLearner
+                case id = "ID"
+            }
+        }
+
+        let members: [Member]
+    }
+
+    private let http: OutsideHTTPClient
+
+    init(_ credentials: DataCredentials) {
+        http = OutsideHTTPClient(
+            identity: .init(
+                authority: credentials.authority, certificate: credentials.certificate, key: credentials.key))
+    }
+
+    /// Reads all keys and members. Both reads are linearizable, so they fail without a majority.
+    func read(at ip: IPAddress) async throws(DataFailure) -> DataCluster {
+        let range = try await etcd("kv/range", ["key": Self.base64("/"), "range_end": Self.base64("0")], at: ip)
+        let list = try await etcd("cluster/member/list", ["linearizable": true], at: ip)
+        guard let pairs = (try? JSONCoding.decode(Range.self, from: range)).map({ $0.kvs ?? [] }),
+            let members = try? JSONCoding.decode(MemberList.self, from: list).members
+        else { throw DataFailure("etcd's answer can't be read.") }
+        let keys = pairs.map {
+            (String(decoding: $0.key, as: UTF8.self), String(decoding: $0.value ?? Data(), as: UTF8.self))
+        }
+        return DataCluster(
+            keys: Dictionary(keys) { first, _ in first },
+            members: members.compactMap { member in
+                member.peerURLs.first.flatMap(EngineAddress.node(in:)).map {
+                    Placement.Member(
+                        id: member.id, node: $0, isLearner: member.isLearner == true, hasStarted: member.name != nil)
+                }
+            }, endpoint: ip)
+    }
+
+    func put(_ value: String, at key: String, in cluster: DataCluster) async throws(DataFailure) {
+        try await etcd("kv/put", ["key": Self.base64(key), "value": Self.base64(value)], at: cluster.endpoint)
+    }
+
+    func execute(_ step: Placement.Step, in cluster: DataCluster) async throws(DataFailure) {
+        let ip = cluster.endpoint
+        switch step {
+        case .setCopies(let nodes):
+            try await put(nodes.map(\.description).joined(separator: " "), at: DataCluster.copiesKey, in: cluster)
+        case .addLearner(let node):
+            try await etcd(
+                "cluster/member/add", ["peerURLs": [.text(EngineAddress.peerURL(of: node))], "isLearner": true], at: ip)
+        case .promote(let member): try await etcd("cluster/member/promote", ["ID": .text(member.id)], at: ip)
+        case .remove(let member): try await etcd("cluster/member/remove", ["ID": .text(member.id)], at: ip)
+        }
+    }
+
+    /// Whether an etcd is up, with or without a majority.
+    func hasEtcd(at ip: IPAddress) async -> Bool { (try? await etcd("maintenance/status", [:], at: ip)) != nil }
+
+    /// Whether a node's PostgreSQL takes writes, and its Patroni has the leader lock.
+    func isPrimary(at ip: IPAddress) async -> Bool {
+        (try? await send(
+            "primary", nil, to: SocketAddress(ip: ip, port: EngineAddress.patroniPort), timeout: .seconds(2))) != nil
+    }
+
+    /// Sends a command to this node's Patroni.
+    func patroni(_ path: String, _ body: ConfigValue) async throws(DataFailure) {
+        try await send(
+            path, body, to: SocketAddress(ip: .v4(0x7F00_0001), port: EngineAddress.patroniPort), timeout: .seconds(40))
+    }
+
+    @discardableResult
+    private func etcd(_ path: String, _ body: ConfigValue, at ip: IPAddress) async throws(DataFailure) -> [UInt8] {
+        try await send(
+            "v3/\(path)", body, to: SocketAddress(ip: ip, port: EngineAddress.etcdPort), timeout: .seconds(2))
+    }
+
+    @discardableResult
+    private func send(_ path: String, _ body: ConfigValue?, to server: SocketAddress, timeout: Duration)
+        async throws(DataFailure) -> [UInt8]
+    {
+        let request = OutsideHTTPRequest(
+            method: body == nil ? "GET" : "POST", url: "https://\(server)/\(path)",
+            body: body.map { Array($0.json.utf8) }, timeout: timeout)
+        let response: OutsideHTTPResponse
+        do throws(OutsideHTTPError) { response = try await http.send(request) } catch {
+            throw DataFailure("\(path): \(error).")
+        }
+        guard response.status == 200 else { throw DataFailure("\(path): \(RemoteText.sanitized(response.text))") }
+        return response.body
+    }
+
+    private static func base64(_ text: String) -> ConfigValue { .text(Data(text.utf8).base64EncodedString()) }
+}

@@ -1,0 +1,167 @@
+internal import ArgumentParser
+internal import ControlAPI
+internal import Glibc
+internal import OperatorTools
+internal import Settings
+
+/// `bramble database`
+struct DatabaseCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "database",
+        abstract: "Look after the PostgreSQL databases of your apps.",
+        discussion: """
+            An app with database = "postgres" in its settings gets a database of its own. Up to three nodes keep a copy.
+
+            EXAMPLES
+              sudo bramble database engines bramble.engines
+              bramble database list
+              sudo bramble database shell mailroom
+              sudo bramble database dump mailroom > mailroom.sql
+            """,
+        subcommands: [
+            List.self, DatabaseShell.self, DatabaseDump.self, DatabaseImport.self, URL.self, Delete.self, Engines.self,
+            Force.self,
+        ],
+        defaultSubcommand: List.self)
+
+    struct List: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "list", abstract: "Show the databases, their primary and their copies.",
+            discussion: """
+                Exit status: 0 if they take writes, 1 if not, 2 if the daemon can't be reached.
+
+                EXAMPLES
+                  bramble database list
+                  bramble database list --json
+                """)
+
+        @OptionGroup var options: SettingsOptions
+
+        func run() throws {
+            guard let status = try options.daemon.client.requireStatus()[.data] else {
+                return try options.print(
+                    DataStatus(), text: "No app has a database. Add database = \"postgres\" to one.\n", failure: nil)
+            }
+            let text = DataTable(status: status, terminal: .detect(descriptor: STDOUT_FILENO)).text
+            try options.print(status, text: text, failure: status.problem.map { _ in "The databases take no writes." })
+        }
+    }
+
+    struct URL: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "url", abstract: "Show the address, user and password of an app's database.",
+            discussion: """
+                The URL works in your network if you have set database.port, and otherwise only on the nodes.
+
+                EXAMPLES
+                  sudo bramble database url mailroom
+                """)
+
+        @OptionGroup var database: DatabaseOptions
+
+        func run() throws {
+            let login = try database.login()
+            Output.writeLine(login.lan ?? login.variables["DATABASE_URL"] ?? "")
+        }
+    }
+
+    struct Delete: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "delete", abstract: "Delete an app's database on all nodes.",
+            discussion: """
+                Nothing else deletes a database. If the app's settings still ask for one, it gets an empty one.
+
+                EXAMPLES
+                  sudo bramble database delete mailroom
+                  sudo bramble database delete mailroom --yes
+                """)
+
+        @OptionGroup var database: DatabaseOptions
+
+        @Flag(name: .shortAndLong, help: "Don't ask first. A script needs this.")
+        var yes = false
+
+        func run() throws {
+            _ = try database.login()
+            if !yes { try confirm("All data in the database of \(database.app) will be lost.", "Delete it?") }
+            _ = try database.daemon.send(DeleteDatabase(app: database.app), timeout: DeleteDatabase.timeout)
+            Output.writeMessage("The database of \(database.app) is deleted.")
+        }
+    }
+
+    struct Engines: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "engines", abstract: "Give all nodes the programs that run the databases.",
+            discussion: """
+                The file has etcd, Patroni and PostgreSQL for one processor. It must be signed like an update. If the databases \
+                run already, the nodes change to it one after the other.
+
+                EXAMPLES
+                  sudo bramble database engines bramble.engines
+                  ssh root@pi-oak.local bramble database engines - < bramble.engines
+                """)
+
+        @Argument(help: "The .engines file of a release, or - for standard input.")
+        var file: String
+
+        @OptionGroup var daemon: DaemonOptions
+
+        func run() throws {
+            let descriptor = try FileUpload.open(file)
+            defer { close(descriptor) }
+            do throws(PublishClient.Failure) {
+                let reply = try FileUpload.send(descriptor, with: EngineUpload(), to: daemon) {
+                    try JSONCoding.decode(EngineUpload.Reply.self, from: $0.utf8)
+                }
+                guard let engines = reply.engines else { throw .failed(TerminalText.escape(reply.error ?? "")) }
+                Output.writeMessage(
+                    "The nodes have PostgreSQL \(engines.postgres), Patroni \(engines.patroni) and etcd \(engines.etcd) for \(engines.processor)."
+                )
+            } catch {
+                throw error.report()
+            }
+        }
+    }
+
+    struct Force: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "force",
+            abstract: "Carry on with the databases, although the other nodes with a copy are gone.",
+            discussion: """
+                One node becomes the primary with what it has. Changes that only the others had are lost. Those nodes must be \
+                off: if one still runs, there are two databases. When one is back, it keeps its old data, and gets a new copy.
+
+                EXAMPLES
+                  sudo bramble database force
+                  sudo bramble database force --yes
+                """)
+
+        @Flag(name: .shortAndLong, help: "Confirm that the other nodes are off. A script needs this.")
+        var yes = false
+
+        @Flag(name: .long, help: "Start with empty databases if no node that is on has a copy.")
+        var empty = false
+
+        @OptionGroup var daemon: DaemonOptions
+
+        func run() throws {
+            if !yes {
+                try confirm(
+                    "Changes that only the other Pis had will be lost. If one of them still runs, there will be two databases.",
+                    "Are they off?")
+            }
+            let name = try daemon.send(ForceDatabases(empty: empty), timeout: .seconds(30))
+            Output.writeMessage(
+                "\(TerminalText.escape(name)) carries on. `bramble database list` shows when it is the primary."
+            )
+        }
+    }
+
+    /// Unlike most questions, these must not count as answered in a script.
+    private static func confirm(_ warning: String, _ question: String) throws {
+        guard ConfirmationPrompt.isInteractive else {
+            throw Output.report(ValidationError("\(warning) To go on, add --yes."))
+        }
+        try ConfirmationPrompt.require(warning, question)
+    }
+}

@@ -1,0 +1,56 @@
+package import Alerting
+package import ArgumentParser
+package import ControlAPI
+package import FeatureKit
+package import OperatorTools
+package import Settings
+
+/// Gives apps a PostgreSQL database that survives the loss of a node.
+///
+/// etcd has the majority, and Patroni chooses the primary. This feature sets them up and watches them: `DataPlan` has the
+/// generation and its secrets, `Placement` chooses the nodes, and `PrimaryForwarder` leads the apps to the primary. The
+/// script `overlays/rootfs/usr/lib/bramble/data/helper` runs the engines. Nothing else in Bramble depends on them.
+package enum DataFeature: Feature {
+    package static let name = "data"
+    package static var conditions: [Condition.Code] {
+        [.databaseDown, .databaseDegraded, .databaseLocal, .databaseKept, .databaseUnused, .databaseHome]
+    }
+    package static var statusFields: [any AnyStatusField] { [StatusField.data] }
+    package static var commands: [any ParsableCommand.Type] { [DatabaseCommand.self] }
+    package static var pages: [String: [UInt8]] {
+        [
+            "index.js": PackageResources.index_js, "advice-rules.js": PackageResources.advice_rules_js,
+            "engines.js": PackageResources.engines_js, "page.js": PackageResources.page_js,
+        ]
+    }
+
+    package static var settings: [SettingDefinition] {
+        [
+            SettingDefinition(
+                "database.port", \.databasePort, .optional(.port), [.reloadable], example: "5432",
+                help:
+                    "the port at which your network reaches the apps' [databases](postgres.md#from-your-network). Without it, only the Pis do"
+            ).onlyForRoot("This opens the databases to your network, so only root may change it.")
+        ]
+    }
+
+    package static func makeJobs(_ context: any FeatureContext) -> [any Job] {
+        let state = LatestValue(DataState())
+        return [
+            DataJob(context, state: state), HomeClaimJob(context: context),
+            DatabaseDumper(context: context, state: state), EngineUploadJob(context),
+        ]
+    }
+
+    package static func statusLines(of report: StatusReport, terminal: TerminalInfo) -> [String]? {
+        report[.data].map { DataTable(status: $0, terminal: terminal).lines }
+    }
+}
+
+extension Configuration {
+    /// `database.port`
+    var databasePort: UInt16? {
+        get { self[feature: "database", default: UInt16?.none] }
+        set { self[feature: "database", default: UInt16?.none] = newValue }
+    }
+}

@@ -1,0 +1,146 @@
+internal import Alerting
+internal import ClusterState
+internal import ControlAPI
+internal import FeatureKit
+internal import HomeRecords
+internal import Membership
+internal import NodeCore
+internal import Settings
+internal import Wire
+
+/// Turns what this node knows into the status and the conditions.
+struct DataReporter {
+    let node: NodeSnapshot
+    let home: DataHome
+    let state: DataState
+    let hasEngines: Bool
+    let now: Instant
+
+    private var plan: DataPlan? { state.plan }
+
+    var status: DataStatus {
+        var status = DataStatus()
+        let sizes = state.lastCluster?.databases ?? [:]
+        status.databases = home.apps.map {
+            home.place(of: $0) == .elsewhere
+                ? .init(app: $0.name, home: $0.home) : .init(app: $0.name, bytes: sizes[$0.name])
+        }
+        let used = home.ownApps + home.names(at: .open)
+        status.databases += node.records.databaseNames.filter { !used.contains($0) }.map {
+            .init(app: $0, bytes: sizes[$0], unused: true)
+        }
+        guard !home.ownApps.isEmpty else { return status }
+        if let cluster = state.lastCluster {
+            status.failover =
+                cluster.isStrict ? .automatic : cluster.placement.copies.count > 1 ? .manual : DataStatus.Failover.none
+            status.copies = cluster.placement.copies.map(copy(on:)).sorted { $0.name < $1.name }
+        }
+        status.problem = problem
+        status.needsEngines = hasEngines ? nil : true
+        status.canForce = state.isStuck(at: now) ? true : nil
+        return status
+    }
+
+    private func copy(on id: NodeID) -> DataStatus.Copy {
+        let server = state.cluster?.servers[id]
+        // Patroni's key outlives its node for some seconds.
+        let isPresent = node.members.contains { $0.id == id && $0.state.isPresent }
+        // Until commits wait for a replica, it may lack some.
+        let isCurrent = server?.isStreaming == true && state.cluster?.synchronous.contains(id) == true
+        let role: DataStatus.Copy.State =
+            id == state.primary
+            ? .primary : server == nil || !isPresent ? .down : isCurrent ? .replica : .catchingUp
+        return .init(
+            node: "\(id)", name: node.name(of: id), state: role,
+            lag: role == .replica ? state.cluster?.lag(of: id) : nil)
+    }
+
+    private var problem: String? {
+        guard state.primary == nil else { return nil }
+        guard hasEngines else {
+            return "The Pis lack the database engines. Drop the release's .engines file on the page Databases, or run "
+                + "`sudo bramble database engines FILE`."
+        }
+        guard plan != nil else {
+            return node.hasMajority
+                ? "The Pis get the database engines ready."
+                : "The first database needs more than half of the Pis. Switch the others on, or forget those that are gone for good."
+        }
+        guard state.isStuck(at: now) else { return "A primary is about to start or take over." }
+        return
+            "Too few Pis with a copy are on, so none can tell whether it has the latest data. Switch the others on. If they are "
+            + "gone, carry on without them: `sudo bramble database force`."
+    }
+
+    var conditions: [Condition] {
+        var conditions: [Condition] = []
+        let status = status
+        if let problem = status.problem, !hasEngines || plan == nil && !node.hasMajority || state.isStuck(at: now) {
+            conditions.append(Condition(.databaseDown, message: "\(problem) Sites and other apps aren't affected."))
+        }
+        let lacking = status.copies.filter { $0.state == .down || $0.state == .catchingUp }.map(\.name)
+        if state.primary != nil, !lacking.isEmpty, state.lastCluster?.databases != nil {
+            let risk =
+                status.copies.count > lacking.count + 1
+                ? "The others go on, but can't lose another Pi."
+                : status.failover == .automatic
+                    ? "Changes wait until a second copy is back."
+                    : "The primary goes on alone, so its card has the only copy of new changes."
+            conditions.append(
+                Condition(
+                    .databaseDegraded, message: "The copy on \(HumanFormat.list(lacking)) isn't up to date. \(risk)"))
+        }
+        if !state.problems.isEmpty {
+            conditions.append(
+                node.condition(.databaseLocal, Set(state.problems.values).sorted().joined(separator: " ")))
+        }
+        if let plan, case let kept = Set(state.checkpoints.keys).subtracting([plan.generation]), !kept.isEmpty,
+            plan.founder != "\(node.session.node)" || state.primary != nil
+        {
+            let folders = HumanFormat.list(kept.sorted().map { "\(DataHelper.folder)/\($0)" })
+            let message =
+                "Another Pi was forced to carry on without it. Its earlier data may have changes that the databases lack, and is kept in \(folders)."
+            conditions.append(node.condition(.databaseKept, message))
+        }
+        if case let unused = status.databases.filter({ $0.unused == true }).map({ TerminalText.escape($0.app) }),
+            !unused.isEmpty
+        {
+            let copying = home.ownApps.isEmpty ? ", and new Pis get no copy of it" : ""
+            let message =
+                "No app uses the database of \(HumanFormat.list(unused)). It is kept, but backups leave it out\(copying). To get at it, "
+                + "give an app of that name a database again."
+            conditions.append(Condition(.databaseUnused, message: message))
+        }
+        return conditions + home.apps.compactMap(homeless)
+    }
+
+    private func homeless(_ app: Configuration.App) -> Condition? {
+        guard home.place(of: app) == .open else { return nil }
+        let cause =
+            app.home.isEmpty
+            ? "A home that can't be reached may have it." : "Its setting `home` names a home that isn't linked."
+        return Condition(
+            .databaseHome, app.name,
+            message: "\(cause) Choose where its data lives: `sudo bramble config set app.\(app.name).home NAME`.")
+    }
+}
+
+extension Condition.Code {
+    static let databaseDown = Self(
+        "database_down", .outage, .databases, "The databases don't work", recovery: "The databases work again")
+    static let databaseDegraded = Self(
+        "database_degraded", .risk, .databases, "The databases lack a copy", delay: 10, traits: .noLight,
+        causes: [.nodeGone],
+        recovery: "The databases have all their copies again")
+    static let databaseLocal = Self(
+        "database_local", .risk, .databases, "The databases have a problem on %", of: .node, traits: .local)
+    static let databaseKept = Self(
+        "database_kept", .advice, .databases, "% keeps earlier databases", of: .node, traits: [.local, .notice])
+    static let databaseUnused = Self("database_unused", .advice, .databases, "A database is no longer used")
+    static let databaseHome = Self(
+        "database_home", .risk, .databases, "The data of the app % has no home", of: .app, delay: 10)
+}
+
+extension Fix.Page {
+    fileprivate static let databases = Self("databases", "Show the databases", "database list")
+}
