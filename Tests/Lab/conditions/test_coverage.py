@@ -38,8 +38,9 @@ def expected_cases(source: str) -> set[str]:
 def test_each_code_has_a_row_or_a_unit_test():
     files = [path for folder in UNIT_TESTS for path in Path(PROJECT, "Tests", folder).rglob("*.swift")]
     expected = {name for path in files for name in expected_cases(path.read_text())}
-    # Only a machine with systemd can run an image.
-    on_machines = re.findall(r'wait_for_condition\("(\w+)"', Path(PROJECT, "Tests/System/test_images.py").read_text())
+    # Only a machine with systemd can run an image or a database.
+    system_tests = "".join(path.read_text() for path in Path(PROJECT, "Tests/System").glob("test_*.py"))
+    on_machines = re.findall(r'wait_for_condition\("(\w+)"', system_tests)
     tested = {*WITH_ROW, *on_machines}
     assert [code for code, name in CODES.items() if code not in tested and name not in expected] == []
 

@@ -1,0 +1,169 @@
+"""No acknowledged commit is lost: a client writes numbered rows through the floating address during faults."""
+
+import os
+import random
+import time
+from pathlib import Path
+
+import pytest
+from databases import data_site
+from namespace import ip
+
+# The number of random faults of each kind.
+FAULTS = int(os.environ.get("FAULTS") or 2)
+SEED = int(os.environ.get("SEED") or random.randrange(1 << 32))
+
+
+def power_cut(site, machine):
+    site.cut_power(machine)
+    yield
+    site.power_on(machine)
+
+
+def split(site, machine):
+    site.rack.blackhole(machine)
+    yield
+    site.rack.unblackhole(machine)
+
+
+def hang(site, machine):
+    Path(machine.cgroup, "cgroup.freeze").write_text("1")
+    yield
+    Path(machine.cgroup, "cgroup.freeze").write_text("0")
+
+
+def full_card(site, machine):
+    fill = "fallocate --length=$(df --output=avail -B1 /card | tail -1) /card/a; cat /dev/zero >/card/b"
+    machine.run("sh", "-c", fill)
+    # More than the log has room for.
+    rows = "begin; create table filler as select repeat('x', 1000) from generate_series(1, 80000); rollback"
+    site.rack.wait_until(lambda: site.sql("shop", rows), "a large write works")
+    yield
+    machine.run("rm", "-f", "/card/a", "/card/b", check=True)
+
+
+@pytest.mark.longest(300 + 200 * FAULTS)
+@pytest.mark.parametrize("fault", [power_cut, split, hang, full_card])
+def test_three_nodes_go_on_without_any_one(deb, fault):
+    print(f"SEED={SEED}")
+    chance = random.Random(SEED)
+    with data_site(3, deb) as site:
+        site.add_engines()
+        site.add_database("shop")
+        with site.writing("shop") as writer:
+            for index in range(FAULTS):
+                primary = site.wait_copies()
+                victim = primary if index % 2 == 0 else chance.choice(site.machines)
+                site.first = next(machine for machine in site.machines if machine is not victim)
+                time.sleep(chance.uniform(0, 2))
+                start, steps = time.monotonic(), fault(site, victim)
+                next(steps)
+                # Every third fault ends at a random moment of the failover.
+                time.sleep(chance.uniform(0, 25)) if index % 3 == 2 else writer.wait_for_writes()
+                next(steps, None)
+                writer.wait_for_writes()
+                role = "primary" if victim is primary else "replica"
+                print(f"{fault.__name__} of a {role}: no writes for {writer.longest_pause(start):.1f} s")
+            site.wait_copies()
+
+
+@pytest.mark.longest(600)
+def test_drain_and_reboot_move_the_primary_first_and_a_lost_etcd_joins_again(deb):
+    with data_site(3, deb) as site:
+        site.add_engines()
+        site.add_database("shop")
+        with site.writing("shop"):
+            first = site.wait_copies()
+            site.bramble("drain", first.name)
+            assert site.copy(first, first)["state"] != "primary"
+            site.bramble("resume", first.name)
+
+            second = site.wait_copies()
+            site.first = first
+            site.bramble("reboot", second.name, "--yes")
+            site.rack.wait_until(lambda: not second.running, "it goes down")
+            assert "primary" in {site.copy(it)["state"] for it in site.machines if it is not second}
+            site.wait_for_condition("node_gone", "")
+            second.kill()
+            site.power_on(second)
+            site.wait_copies()
+
+            second.systemctl("stop", "bramble-engine-etcd")
+            second.run("sh", "-c", "rm -r /var/lib/bramble-data/*/etcd", check=True)
+            site.rack.wait_until(lambda: "joins again" in second.journal(), "it notices", 180)
+            site.rack.wait_until(lambda: site.engine_process(second, "etcd") != "0", "it runs etcd again")
+            site.wait_copies()
+            first.systemctl("kill", "--signal=STOP", "bramble-engine-postgres")
+            site.wait_for_condition("database_degraded", first.name)
+            first.systemctl("kill", "--signal=CONT", "bramble-engine-postgres")
+            site.wait_copies()
+
+
+@pytest.mark.longest(600)
+def test_with_two_nodes_the_vote_follows_the_primary_and_the_owner_can_take_over(deb):
+    with data_site(2, deb) as site:
+        site.add_engines()
+        site.add_database("shop")
+        first = site.wait_copies()
+        (second,) = (machine for machine in site.machines if machine is not first)
+        assert "databases work" in site.refusal("database", "force", "--yes")
+        with site.writing("shop") as writer:
+            site.bramble("drain", first.name)
+            site.cut_power(first)
+            writer.wait_for_writes()
+            site.power_on(first)
+            site.bramble("resume", first.name)
+            assert site.wait_copies() is second
+            site.rack.wait_until(lambda: site.engine_process(first, "etcd") == "0", "only one votes")
+            writer.wait_for_writes()
+
+            site.cut_power(second)
+            site.wait_for_condition("database_down", "bramble database force")
+            assert site.rack.http("/").status == 200, "sites need no majority"
+            assert "add --yes" in site.refusal("database", "force")
+            assert f"{first.name} carries on" in site.bramble("database", "force", "--yes")
+            writer.wait_for_writes()
+            site.power_on(second)
+            assert site.wait_copies() is first
+            site.wait_for_condition("database_kept", "/var/lib/bramble-data/1-")
+            assert len(second.run("sh", "-c", "ls /var/lib/bramble-data/*/postgres/PG_VERSION").stdout.split()) == 2
+
+        site.cut_power(*site.machines)
+        site.power_on(first)
+        site.first = first
+        first.run("sh", "-ec", "systemctl stop bramble 'bramble-engine-*'; rm -r /var/lib/bramble-data/*", check=True)
+        first.systemctl("start", "bramble")
+        site.wait_for_condition("database_down", "bramble database force")
+        assert "--empty" in site.refusal("database", "force", "--yes")
+        site.bramble("database", "force", "--yes", "--empty")
+        assert site.rack.wait_until(lambda: site.sql("shop", "select to_regclass('rows') is null"), "it is new") == "t"
+
+
+@pytest.mark.longest(1200)
+def test_all_nodes_are_replaced_one_by_one_and_then_swap_their_addresses_in_a_power_cut(deb):
+    with data_site(1, deb) as site:
+        site.add_engines()
+        site.add_database("shop")
+        with site.writing("shop") as writer:
+            for _ in range(2):
+                site.add_machine()
+                site.wait_copies()
+            for old in list(site.machines):
+                site.machines.remove(old)
+                site.cut_power(old)
+                writer.wait_for_writes()
+                site.wait_for_condition("node_gone", "")
+                site.bramble("forget", old.name)
+                site.wait_copies()
+                site.add_machine()
+                site.wait_copies()
+
+            site.cut_power(*site.machines)
+            addresses = [machine.address for machine in site.machines]
+            for machine, address in zip(site.machines, addresses[1:] + addresses[:1], strict=True):
+                ip("-4", "address", "flush", "dev", "eth0", inside=machine.namespace)
+                ip("address", "add", f"{address}/24", "broadcast", "+", "dev", "eth0", inside=machine.namespace)
+                machine.address = address
+            for machine in site.machines:
+                site.power_on(machine)
+            site.wait_copies()
