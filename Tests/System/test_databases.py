@@ -154,6 +154,44 @@ def test_a_container_reaches_its_database_and_another_home_passes_its_requests_t
         parents.wait_for_condition("database_home", "A home that can't be reached")
 
 
+DJANGO = """import os
+import django
+from django.conf import settings
+from django.core.management import call_command
+from django.http import HttpResponse
+from django.urls import path
+
+settings.configure(
+    ROOT_URLCONF=__name__, ALLOWED_HOSTS=["*"], SECRET_KEY="test",
+    INSTALLED_APPS=["django.contrib.auth", "django.contrib.contenttypes"],
+    DATABASES={"default": {"ENGINE": "django.db.backends.postgresql", "NAME": os.environ["PGDATABASE"]}},
+)
+django.setup()
+from django.contrib.auth.models import Group
+
+def sign(request, name):
+    Group.objects.get_or_create(name=name)
+    return HttpResponse(" ".join(Group.objects.order_by("id").values_list("name", flat=True)))
+
+urlpatterns = [path("<name>", sign)]
+call_command("migrate")
+call_command("runserver", "0.0.0.0:8000", "--noreload")
+"""
+
+
+@pytest.mark.longest(900)
+def test_a_guestbook_in_django_is_one_guestbook_and_survives_a_power_cut(deb):
+    with data_site(3, deb) as site:
+        site.registry.push("django", "docker.io/library/django:latest")
+        site.add_engines()
+        site.add("book", image="django", command="python3 book.py", database="postgres")
+        site.bramble("app", "publish", "book", site.folder("book", {"book.py": DJANGO}))
+        site.wait_live("book")
+        assert [site.get(f"/book/{it.name}", it) for it in site.machines] == ["n1", "n1 n2", "n1 n2 n3"]
+        site.cut_power(site.wait_copies())
+        site.rack.wait_until(lambda: site.rack.http("/book/later").body == b"n1 n2 n3 later", "it goes on", 180)
+
+
 def test_the_dashboard_gives_an_app_a_database_and_takes_over(deb):
     with data_site(2, deb) as site, open_dashboard(site.rack) as dashboard:
         site.add("shop", port=8000)
