@@ -78,7 +78,8 @@ def start_peer(site: DataSite, machine: Machine) -> None:
     site.rack.wait_until(lambda: machine.run("test", "-d", f"{root}/usr").returncode == 0, "the engines are mounted")
     properties = ("User=nobody", f"RootDirectory={root}", "MountAPIVFS=yes")
     mounts = ("BindPaths=/card/peer:/data", "BindReadOnlyPaths=/etc/passwd", "TemporaryFileSystem=/dev/shm:mode=1777")
-    options = [f"--property={each}" for each in (*properties, *mounts)] + ["--setenv=PATH=/usr/postgresql/bin:/usr/bin"]
+    options = [f"--property={each}" for each in (*properties, *mounts)]
+    options += ["--setenv=PATH=/usr/postgresql/bin:/usr/bin", "--setenv=TMPDIR=/data"]
     command = f"{etcd} & exec patroni /data/patroni.yml"
     machine.run("systemd-run", "--unit=peer", *options, "/bin/sh", "-c", command, check=True)
 

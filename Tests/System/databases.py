@@ -182,9 +182,9 @@ class Writer:
     def run(self) -> None:
         number = 0
         # The node that holds the floating address may vanish, too.
-        options = {"connect_timeout": 3, "tcp_user_timeout": 3000, "keepalives_idle": 1, "keepalives_interval": 1}
+        url = f"{self.url}?connect_timeout=3&tcp_user_timeout=3000&keepalives_idle=1&keepalives_interval=1"
         while not self.is_stopped:
-            with contextlib.suppress(psycopg2.Error), contextlib.closing(psycopg2.connect(self.url, **options)) as link:
+            with contextlib.suppress(psycopg2.Error), contextlib.closing(psycopg2.connect(url)) as link:
                 link.autocommit = True
                 while not self.is_stopped:
                     number += 1

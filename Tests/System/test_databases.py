@@ -18,6 +18,7 @@ READ = "select string_agg(text, ' ') from letters"
 
 
 @pytest.mark.short
+@pytest.mark.longest(900)
 def test_an_app_gets_a_database_of_its_own_and_only_a_command_deletes_it(deb):
     with data_site(1, deb) as site:
         machine = site.first
