@@ -27,9 +27,11 @@ package enum DataFeature: Feature {
     package static var settings: [SettingDefinition] {
         [
             SettingDefinition(
-                "database.port", \.databasePort, .optional(.port), [.reloadable], example: "5432",
+                "database.port", \.databasePort, .integer(0...65535), [.reloadable],
                 help:
-                    "the port at which your network reaches the apps' [databases](postgres.md#from-your-network). Without it, only the Pis do"
+                    "the port at which your network reaches the apps' [databases](postgres.md#from-your-network). With 0, only the Pis do",
+                comment:
+                    "The port at which your network reaches the apps' databases, such as 5432. With 0, only the Pis do."
             ).onlyForRoot("This opens the databases to your network, so only root may change it.")
         ]
     }
@@ -48,9 +50,9 @@ package enum DataFeature: Feature {
 }
 
 extension Configuration {
-    /// `database.port`
-    var databasePort: UInt16? {
-        get { self[feature: "database", default: UInt16?.none] }
-        set { self[feature: "database", default: UInt16?.none] = newValue }
+    /// `database.port`; 0 for none.
+    var databasePort: UInt16 {
+        get { self[feature: "database", default: 0] }
+        set { self[feature: "database", default: 0] = newValue }
     }
 }

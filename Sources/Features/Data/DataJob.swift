@@ -37,7 +37,7 @@ package final class DataJob: HandoverJob {
 
     private let context: any FeatureContext
     private let state: LatestValue<DataState>
-    private let lanPort: LatestValue<UInt16?>
+    private let lanPort: LatestValue<UInt16>
     private let forwarder = PrimaryForwarder()
     private let client = LockedOptional<EngineClient>()
     private let goal = LatestValue<Goal?>(nil)

@@ -95,10 +95,9 @@ struct DataOperations: Sendable {
         }
         let database = AppDatabase(of: app)
         let host = node.floatingAddresses.map(\.address.ip).first { $0.isIPv4 } ?? context.apps.shareAddress
-        let lan = context.node.view.configuration.databasePort.flatMap {
-            database.variables(in: plan, host: host?.description ?? "localhost", port: $0)["DATABASE_URL"]
-        }
-        return .init(variables: database.variables(in: plan), lan: lan)
+        let port = context.node.view.configuration.databasePort
+        let lan = database.variables(in: plan, host: host?.description ?? "localhost", port: port)["DATABASE_URL"]
+        return .init(variables: database.variables(in: plan), lan: port == 0 ? nil : lan)
     }
 
     private func delete(_ request: DeleteDatabase) async throws -> String {

@@ -18,7 +18,7 @@ struct SettingFieldTests {
         "name": "\"x\"", "site": "\"example.org\"", "app": "\"y\"", "previews": "[\"*\"]", "marker": "\"done\"",
         "webhook_secret": "\"0123456789abcdef\"", "bucket": "\"abc\"", "prefix": "\"x\"", "region": "\"x\"",
         "endpoint": "\"https://example.org\"", "key_id": "\"x\"", "secret": "\"x\"", "image": "\"node\"",
-        "command": "\"x\"", "build": "\"x\"", "volumes": "[\"/data\"]", "password": "\"x\"",
+        "command": "\"x\"", "build": "\"x\"", "volumes": "[\"/data\"]", "password": "\"x\"", "home": "\"parents\"",
     ]
 
     private func parse(_ text: String) -> Configuration.LoadResult {

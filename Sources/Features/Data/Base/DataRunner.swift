@@ -19,13 +19,15 @@ struct DataRunner: Sendable {
     let isLeaving: LatestValue<Bool>
 
     /// Runs until the task is cancelled.
-    func run(forwarder: PrimaryForwarder, lanPort: LatestValue<UInt16?>) async {
+    func run(forwarder: PrimaryForwarder, lanPort: LatestValue<UInt16>) async {
         await withDiscardingTaskGroup { group in
             group.addTask {
                 await ClusterObserver(node: context.node, client: client, forwarder: forwarder, state: state).run()
             }
             group.addTask { await listen(forwarder, on: "127.0.0.1", port: EngineAddress.primaryPort) }
-            group.addTask { await lanPort.run(forEach: { $0 }) { await listen(forwarder, on: "0.0.0.0", port: $0) } }
+            group.addTask {
+                await lanPort.run(forEach: { $0 == 0 ? nil : $0 }) { await listen(forwarder, on: "0.0.0.0", port: $0) }
+            }
             group.addTask { await runEngines() }
             group.addTask { await runPostgres() }
             var admin = ClusterAdmin(peers: context.peers, client: client, logger: context.logger)

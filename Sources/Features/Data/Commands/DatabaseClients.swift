@@ -21,7 +21,8 @@ struct DatabaseOptions: ParsableArguments {
         let terminal = getenv("TERM").map { ["TERM=\(String(cString: $0))"] } ?? []
         let variables = try login().variables.map { "\($0)=\($1)" } + terminal + ["PATH=/usr/sbin:/usr/bin"]
         execve(Self.client, ([Self.client] + command).map { strdup($0) } + [nil], variables.map { strdup($0) } + [nil])
-        throw Output.report(SystemError(operation: "run \(Self.client)", code: errno))
+        let code = errno
+        throw Output.report(SystemError(operation: "run \(Self.client)", code: code))
     }
 }
 

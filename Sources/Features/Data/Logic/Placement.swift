@@ -56,17 +56,16 @@ struct Placement: Equatable, Sendable {
         let candidates =
             [primary].compactMap { $0 }.filter(ready.contains) + remaining.filter(ready.contains) + remaining + copies
         let desired = copies.count == Self.maxCopies ? copies : Array(candidates.filter(copies.contains).prefix(1))
-        // etcd takes one learner at a time, and no new member while a voter is down.
-        if let stale = members.first(where: {
-            $0.isLearner
-                ? !desired.contains($0.node) || !ready.contains($0.node)
-                : !copies.contains($0.node) && !remaining.isEmpty
-        }) {
-            return .remove(stale)
+        func isStale(_ member: Member) -> Bool {
+            guard !member.isLearner else { return !desired.contains(member.node) || !ready.contains(member.node) }
+            let others = voters.filter { $0 != member.node }
+            return !copies.contains(member.node) && 2 * others.count(where: ready.contains) > others.count
         }
+        // etcd takes one learner at a time, and no new member while a voter is down.
+        if let stale = members.first(where: isStale) { return .remove(stale) }
         if let learner = members.first(where: \.isLearner) { return .promote(learner) }
         if let node = desired.first(where: { ready.contains($0) && !voters.contains($0) }) { return .addLearner(node) }
-        guard desired.allSatisfy(voters.contains) else { return nil }
+        guard desired.allSatisfy({ voters.contains($0) && ready.contains($0) }) else { return nil }
         return members.first { !desired.contains($0.node) }.map(Step.remove)
     }
 }

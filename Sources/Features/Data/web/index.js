@@ -11,7 +11,7 @@ register({
     database: {
       title: "Databases",
       synonyms: "postgres postgresql sql",
-      questions: { port: ["At which port may your network reach them?", "Leave it empty if only your apps need them", "Closed"] },
+      questions: { port: ["At which port may your network reach them?", "Such as `5432`. With 0, only your apps reach them"] },
     },
   },
 });

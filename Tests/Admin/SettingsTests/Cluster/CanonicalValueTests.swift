@@ -22,7 +22,7 @@ struct CanonicalValueTests {
         "backup.endpoint": "https://example.org/", "backup.region": "x", "backup.key_id": "other",
         "backup.secret": "other", "update.from": "https://example.org/update.json", "update.window": "23:00 - 01:00",
         "internet.address": "203.0.113.7", "stun_servers": "STUN.example.org", "echo_servers": "https://example.org/",
-        "image": "node:22", "command": "node \"a b\"", "build": "npm ci", "volumes": "/a//b/",
+        "image": "node:22", "command": "node \"a b\"", "build": "npm ci", "volumes": "/a//b/", "home": "parents",
     ]
 
     private static let base = """
