@@ -37,7 +37,7 @@ def offered(github: GitHub) -> str:
     (entry,) = json.loads(github.get(f"{LATEST}/os_list.json"))["os_list"]
     assert len(github.get(entry["url"])) == entry["image_download_size"]
     links = re.findall(r"http://[\w./-]+\w", github.published()["body"])
-    assert len(links) == 6 and all(github.get(link) for link in links)
+    assert len(links) == 7 and all(github.get(link) for link in links)
     return feed["version"]
 
 

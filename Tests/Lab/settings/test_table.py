@@ -146,6 +146,8 @@ CLUSTER_CASES = {
     ),
     # The lab has no systemd to run an image: see System/test_image_programs.py.
     "git.image": Case("ruby:3", effects.push_says("the image ruby:3"), {"git.folder": "out", "git.build": "false"}),
+    # Only a machine with systemd has a database.
+    "database.port": Case(5432, None),
     "registry": Case({"server": "ghcr.io"}, None, path="registry.github"),
     "git.time_limit": Case(
         "1s", effects.push_says("took longer"), {"git.folder": "out", "git.build": "sleep 2; false"}
