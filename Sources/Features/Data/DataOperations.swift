@@ -112,7 +112,8 @@ struct DataOperations: Sendable {
             guard reply.ok else { throw Refusal(TerminalText.escape(reply.error ?? "")) }
             return request.app
         }
-        try await PostgresAdmin.run(AppDatabase(of: request.app).deletion, in: cluster, client: client)
+        try await PostgresAdmin.run(
+            AppDatabase(of: request.app).deletion, in: cluster, client: client, records: context.node)
         context.events.record(.app, "The database of \(request.app) was deleted.", level: .info)
         return request.app
     }

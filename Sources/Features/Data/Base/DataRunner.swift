@@ -40,22 +40,21 @@ struct DataRunner: Sendable {
 
     /// Writes what the records lack. A worker with an older version deletes them, so that is only repeated once a minute.
     private func keepRecords() async {
-        var written: (names: [String]?, hasCluster: Bool, at: Instant)?
+        var written: (hasCluster: Bool, at: Instant)?
         while await sleepUnlessCancelled(.seconds(1)) {
             guard let node = context.node.view.node, node.hasCurrentSettings, !node.hasUnsyncedPeers else { continue }
             let (state, now) = (state.value, MonotonicClock.now())
-            let names = state.primary == node.session.node ? state.cluster?.databases?.keys.sorted() : nil
-            if let written, (written.names, written.hasCluster) == (names, state.cluster != nil),
-                written.at.duration(to: now) < .seconds(60)
-            {
+            if let written, written.hasCluster == (state.cluster != nil), written.at.duration(to: now) < .seconds(60) {
                 continue
             }
-            written = (names, state.cluster != nil, now)
+            written = (state.cluster != nil, now)
             if node.records.dataPlan.map({ $0.secret == plan.secret && $0.number < plan.number }) ?? true {
                 await context.node.setValue(plan, at: DataPlan.key)
             }
             if state.cluster != nil { await context.node.setValue(plan.generation, at: DataPlan.foundedKey) }
-            if let names { await context.node.setValue(names, at: DataPlan.databasesKey) }
+            if context.node.state(DataPlan.databasesKey) == nil, let names = state.cluster?.databases?.keys.sorted() {
+                await context.node.setValue(names, at: DataPlan.databasesKey)
+            }
         }
     }
 
@@ -96,7 +95,7 @@ struct DataRunner: Sendable {
 
     private func runPostgres() async {
         guard let own = context.node.view.node?.session.node else { return }
-        var admin = PostgresAdmin(plan: plan, node: own, client: client, logger: context.logger)
+        var admin = PostgresAdmin(plan: plan, node: own, client: client, records: context.node, logger: context.logger)
         await context.repeatTask("postgres", state, interval: .milliseconds(250)) { node throws(DataFailure) in
             let state = state.value
             guard let cluster = state.cluster else { return }

@@ -1,4 +1,5 @@
 internal import ControlAPI
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Logging
 internal import Wire
@@ -8,6 +9,7 @@ struct PostgresAdmin {
     let plan: DataPlan
     let node: NodeID
     let client: EngineClient
+    let records: any NodeAccess
     let logger: Logger
     /// The position in the log at which the sizes were last measured.
     private(set) var measured: (position: UInt64?, at: Instant)?
@@ -32,13 +34,19 @@ struct PostgresAdmin {
         let isOutdated =
             measured.map { $0.position != position && $0.at.advanced(by: Self.measureInterval) <= now } ?? true
         guard !missing.isEmpty || isOutdated else { return }
-        try await Self.run(missing.map { AppDatabase(of: $0).creation(in: plan) }.joined(), in: cluster, client: client)
+        try await Self.run(
+            missing.map { AppDatabase(of: $0).creation(in: plan) }.joined(), in: cluster, client: client,
+            records: records)
         measured = (position, now)
     }
 
     /// On the primary: runs statements, and then updates the list of the databases.
-    static func run(_ statements: String, in cluster: DataCluster, client: EngineClient) async throws(DataFailure) {
+    static func run(_ statements: String, in cluster: DataCluster, client: EngineClient, records: any NodeAccess)
+        async throws(DataFailure)
+    {
         let sizes = AppDatabase.sizes(in: try await DataHelper.sql(statements + AppDatabase.sizesQuery))
+        // First, so that no app can use a database that the records lack.
+        await records.setValue(sizes.keys.sorted(), at: DataPlan.databasesKey)
         guard sizes != cluster.databases, let text = try? JSONCoding.string(sizes) else { return }
         try await client.put(text, at: DataCluster.databasesKey, in: cluster)
     }
