@@ -203,7 +203,7 @@ class Writer:
 
 
 @contextlib.contextmanager
-def data_site(count: int, deb: str, prints_logs: bool = True) -> Iterator[DataSite]:
+def data_site(count: int, deb: str) -> Iterator[DataSite]:
     rack = Rack(count)
     with rack, Registry(rack) as registry:
         site = DataSite(rack, registry, deb)
@@ -215,7 +215,7 @@ def data_site(count: int, deb: str, prints_logs: bool = True) -> Iterator[DataSi
         finally:
             # pytest shows it after a failure.
             for machine in site.machines:
-                if machine.running and prints_logs:
+                if machine.running:
                     for unit in ("bramble-engine-etcd", "bramble-engine-postgres"):
                         print(machine.run("journalctl", "--lines=25", f"--unit={unit}").stdout)
                     print(machine.run("bramble", "database", "list").stdout)
