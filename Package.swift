@@ -62,8 +62,8 @@ let features: [Target] = [
         "Containers", dependencies: ["Backups"],
         pages: ["index.js", "advice-rules.js", "build.js", "card.js", "project.js", "proposal.js"]),
     feature(
-        "AppData", folder: "Data", dependencies: ["Exchange", x509, nioCore, nioPosix],
-        pages: ["index.js", "advice-rules.js", "engines.js", "page.js"]),
+        "AppData", folder: "Data", dependencies: ["Exchange", "ReverseProxy", x509, nioCore, nioPosix],
+        pages: ["index.js", "advice-rules.js", "engines.js", "folder.js", "page.js"]),
     feature(
         "Apps", dependencies: ["AppData", "Containers", "Backups", "ReverseProxy", "Balancing"],
         pages: ["index.js", "advice-rules.js", "app.js", "page.js", "statistics.js"]),

@@ -4,6 +4,7 @@ import contextlib
 import fcntl
 import functools
 import os
+import random
 import shutil
 import struct
 import subprocess
@@ -25,6 +26,9 @@ from shell_app import PROGRAM, App
 WORK = Path(PROJECT, ".build", HOST)
 KEY = WORK / "engines/test-key.pem"
 EXT4_IOC_SHUTDOWN, NO_LOG_FLUSH = 0x8004587D, 2
+# The number of random faults of each kind.
+FAULTS = int(os.environ.get("FAULTS") or 2)
+SEED = int(os.environ.get("SEED") or random.randrange(1 << 32))
 
 
 def sign(key: Path) -> Path:
@@ -90,6 +94,9 @@ class DataSite(Site):
             machine.kill()
             self.rack.replug(machine)
         self.first = next((machine for machine in self.machines if machine.running), self.first)
+
+    def remove_card(self, machine: Machine) -> None:
+        Path(self.rack.directory, f"{machine.name}.img").unlink()
 
     def add_machine(self) -> Machine:
         machine = cast(Machine, self.rack.add_node())
@@ -216,6 +223,6 @@ def data_site(count: int, deb: str) -> Iterator[DataSite]:
             # pytest shows it after a failure.
             for machine in site.machines:
                 if machine.running:
-                    for unit in ("bramble-engine-etcd", "bramble-engine-postgres"):
-                        print(machine.run("journalctl", "--lines=25", f"--unit={unit}").stdout)
-                    print(machine.run("bramble", "database", "list").stdout)
+                    for unit in ("bramble-engine-etcd", "bramble-engine-postgres", "bramble-app@*", "bramble-folder@*"):
+                        print(machine.run("journalctl", "--lines=12", f"--unit={unit}").stdout)
+                    print(machine.run("sh", "-c", "bramble database list; bramble folder list").stdout)

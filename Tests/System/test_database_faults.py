@@ -1,17 +1,12 @@
 """No acknowledged commit is lost: a client writes numbered rows through the floating address during faults."""
 
-import os
 import random
 import time
 from pathlib import Path
 
 import pytest
-from databases import data_site
+from databases import FAULTS, SEED, data_site
 from namespace import ip
-
-# The number of random faults of each kind.
-FAULTS = int(os.environ.get("FAULTS") or 2)
-SEED = int(os.environ.get("SEED") or random.randrange(1 << 32))
 
 
 def power_cut(site, machine):

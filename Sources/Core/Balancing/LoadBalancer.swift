@@ -63,6 +63,9 @@ public struct LoadBalancer: Sendable {
     /// The upstream on `node`; nil if none is known.
     public subscript(node: NodeID) -> UpstreamState? { upstreams.first { $0.node == node } }
 
+    /// Whether an upstream is about to start.
+    public var expectsUpstream: Bool { upstreams.contains { $0.problem == .starting } }
+
     /// Records the result of a health check that `node` ran on its own upstream.
     public mutating func record(_ report: UpstreamReport, of node: NodeID, at now: Instant) {
         var upstream = self[node] ?? UpstreamState(node: node, since: now)
@@ -102,7 +105,9 @@ public struct LoadBalancer: Sendable {
     public mutating func markFailed(
         _ node: NodeID, _ problem: UpstreamProblem, isHostUnreachable: Bool = false, at now: Instant
     ) {
-        guard var upstream = self[node], upstream.problem != .nodeUnreachable else { return }
+        guard var upstream = self[node], ![.nodeUnreachable, .starting, .standby].contains(upstream.problem) else {
+            return
+        }
         if upstream.problem == nil { upstream.since = now }
         (upstream.problem, upstream.cooldownEnd) = (
             problem, now.advanced(by: node == localNode ? .zero : Self.failureCooldown)

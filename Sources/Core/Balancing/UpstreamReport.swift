@@ -16,6 +16,10 @@ public enum UpstreamProblem: Error, Hashable, Sendable {
     case untrustedCertificate
     /// The upstream's node is off or unreachable.
     case nodeUnreachable
+    /// Another node runs the app, whose folder follows it.
+    case standby
+    /// Such an app is about to start, on this node or another one. Requests wait for it.
+    case starting
     /// A problem code from a newer version that this one doesn't know.
     case other
 
@@ -29,6 +33,8 @@ public enum UpstreamProblem: Error, Hashable, Sendable {
         case .unknownHost: "no host has this name"
         case .untrustedCertificate: "its certificate isn't valid"
         case .nodeUnreachable: "its node is off or out of reach"
+        case .standby: "another node runs it"
+        case .starting: "it is about to start"
         case .other: "its node reports it as down"
         }
     }
@@ -47,6 +53,8 @@ public enum UpstreamProblem: Error, Hashable, Sendable {
         case .connectionBroken: (4, 0)
         case .unknownHost: (5, 0)
         case .untrustedCertificate: (6, 0)
+        case .standby: (7, 0)
+        case .starting: (8, 0)
         case .nodeUnreachable, .other: (.max, 0)
         }
     }
@@ -61,6 +69,8 @@ public enum UpstreamProblem: Error, Hashable, Sendable {
         case 4: self = .connectionBroken
         case 5: self = .unknownHost
         case 6: self = .untrustedCertificate
+        case 7: self = .standby
+        case 8: self = .starting
         default: self = .other
         }
     }

@@ -76,7 +76,14 @@ struct AppJob: AppSupervisor {
                 let awaitsUpload = containers?.awaitsUpload(for: app.name, in: node.records) == true
                 let settings = view.configuration.apps.first { $0.name == app.name }
                 let access = settings.flatMap { context.jobs.first(DataJob.self)?.access(of: $0) }
-                return AppConditions(app: app, awaitsUpload: awaitsUpload, isElsewhere: access == .elsewhere).all
+                let isRunning = app.upstreams.contains {
+                    !$0.node.isEmpty && $0.isNodeUnreachable == nil && $0.isRestarting == nil
+                }
+                let follows = settings.flatMap { monitor.data?.role(of: $0) } != nil
+                return AppConditions(
+                    app: app, awaitsUpload: awaitsUpload, isElsewhere: access == .elsewhere,
+                    lacksFolder: follows && !isRunning
+                ).all
             }
     }
 }

@@ -5,22 +5,28 @@ package import FeatureKit
 package import OperatorTools
 package import Settings
 
-/// Gives apps a PostgreSQL database that survives the loss of a node.
+/// Gives apps a PostgreSQL database, or a folder that follows them, which survives the loss of a node.
 ///
-/// etcd has the majority, and Patroni chooses the primary. This feature sets them up and watches them: `DataPlan` has the
-/// generation and its secrets, `Placement` chooses the nodes, and `PrimaryForwarder` leads the apps to the primary. The
-/// script `overlays/rootfs/usr/lib/bramble/data/helper` runs the engines. Nothing else in Bramble depends on them.
+/// etcd has the majority, Patroni chooses the primary, and btrfs copies the folders. This feature sets them up and watches
+/// them: `DataPlan` has the generation and its secrets, `Placement` chooses the nodes, `PrimaryForwarder` leads the apps
+/// to the primary, and `FolderMachine` chooses a folder's owner. The scripts in `overlays/rootfs/usr/lib/bramble/data` run
+/// the engines. Nothing else in Bramble depends on them.
 package enum DataFeature: Feature {
     package static let name = "data"
     package static var conditions: [Condition.Code] {
-        [.databaseDown, .databaseDegraded, .databaseLocal, .databaseKept, .databaseUnused, .databaseHome]
+        [
+            .databaseDown, .databaseDegraded, .databaseLocal, .databaseKept, .databaseUnused, .databaseHome,
+            .folderDown, .folderChoice, .folderDegraded, .folderFull, .folderLost, .folderKept, .folderUnused,
+            .cardWear,
+        ]
     }
     package static var statusFields: [any AnyStatusField] { [StatusField.data] }
-    package static var commands: [any ParsableCommand.Type] { [DatabaseCommand.self] }
+    package static var commands: [any ParsableCommand.Type] { [DatabaseCommand.self, FolderCommand.self] }
     package static var pages: [String: [UInt8]] {
         [
             "index.js": PackageResources.index_js, "advice-rules.js": PackageResources.advice_rules_js,
-            "engines.js": PackageResources.engines_js, "page.js": PackageResources.page_js,
+            "engines.js": PackageResources.engines_js, "folder.js": PackageResources.folder_js,
+            "page.js": PackageResources.page_js,
         ]
     }
 
@@ -37,15 +43,27 @@ package enum DataFeature: Feature {
     }
 
     package static func makeJobs(_ context: any FeatureContext) -> [any Job] {
-        let state = LatestValue(DataState())
+        let services = DataServices(context)
         return [
-            DataJob(context, state: state), HomeClaimJob(context: context),
-            DatabaseDumper(context: context, state: state), EngineUploadJob(context),
+            DataJob(services), HomeClaimJob(context: context), DatabaseDumper(context: context, state: services.state),
+            FolderDumper(services: services), EngineUploadJob(context), DownloadJob(services),
         ]
     }
 
+    package static func stopTimeout(in configuration: Configuration) -> Duration {
+        // The other features stop after it.
+        configuration.apps.contains { $0.folder != nil }
+            ? DataJob.maxHandover.daemon + configuration.http.drainTimeout : .zero
+    }
+
     package static func statusLines(of report: StatusReport, terminal: TerminalInfo) -> [String]? {
-        report[.data].map { DataTable(status: $0, terminal: terminal).lines }
+        report[.data].map { status in
+            let tables = [
+                DataTable(status: status, terminal: terminal).lines,
+                FolderTable(folders: status.folders ?? [], terminal: terminal).lines,
+            ]
+            return Array(tables.filter { !$0.isEmpty }.joined(separator: [""]))
+        }
     }
 }
 

@@ -10,12 +10,13 @@ internal import NodeCore
 package import Settings
 package import Wire
 
-/// The data's part on every node, which other features find among the jobs. It is idle while no app has a database.
+/// The data's part on every node, which other features find among the jobs. It is idle while no app has a database or a
+/// folder that follows.
 package final class DataJob: HandoverJob {
     /// Whether an app can start in this home, and what it gets.
     package enum Access: Equatable, Sendable {
         case ready(variables: [String: String])
-        /// Its database doesn't exist yet, or has no primary. `variables` is nil if they aren't known.
+        /// Its database or its folder isn't there yet. `variables` is nil if they aren't known.
         case waiting(variables: [String: String]?)
         case elsewhere
 
@@ -35,23 +36,29 @@ package final class DataJob: HandoverJob {
         case stop
     }
 
-    private let context: any FeatureContext
-    private let state: LatestValue<DataState>
+    /// What is done for an app's folder.
+    private enum FolderGoal: Hashable {
+        case follow(String)
+        case unfollow(String)
+    }
+
+    private let services: DataServices
     private let lanPort: LatestValue<UInt16>
     private let forwarder = PrimaryForwarder()
-    private let client = LockedOptional<EngineClient>()
     private let goal = LatestValue<Goal?>(nil)
-    private let isLeaving = LatestValue(false)
+    private let folderGoals = LatestValue<[FolderGoal]>([])
     private let settings: LatestValue<[Configuration.App]>
-    private let operations: DataOperations
 
-    private static let maxHandover = Duration.seconds(40)
+    /// How long the roles may take to move before the machine goes down, and the folders before the daemon stops.
+    static let maxHandover = (machine: Duration.seconds(90), daemon: Duration.seconds(30))
 
-    init(_ context: any FeatureContext, state: LatestValue<DataState>) {
-        (self.context, self.state) = (context, state)
-        lanPort = LatestValue(context.node.view.configuration.databasePort)
-        settings = LatestValue(context.node.view.configuration.apps)
-        operations = DataOperations(context: context, state: state, client: client)
+    private var context: any FeatureContext { services.context }
+    private var state: LatestValue<DataState> { services.state }
+
+    init(_ services: DataServices) {
+        self.services = services
+        lanPort = LatestValue(services.context.node.view.configuration.databasePort)
+        settings = LatestValue(services.context.node.view.configuration.apps)
     }
 
     /// A graceful stop of the daemon drains the node, but must not move the primary.
@@ -62,11 +69,13 @@ package final class DataJob: HandoverJob {
             SettingsSubscription(to: \.databasePort) { self.lanPort.publish($0) },
         ]
     }
-    package var handlers: [OperationHandler] { operations.handlers }
+    package var handlers: [OperationHandler] {
+        DataOperations(services: services).handlers + FolderOperations(services: services).handlers
+    }
 
     /// The plan outlives the last app, as the data does.
     package func stateKeys(in configuration: Configuration) -> [String] {
-        [DataPlan.key, DataPlan.foundedKey, DataPlan.databasesKey]
+        [DataPlan.key, DataPlan.foundedKey, DataPlan.databasesKey, DataPlan.foldersKey]
     }
     /// The plan names nodes that a blank cluster doesn't have.
     package func restoresState(under key: String) -> Bool { false }
@@ -75,35 +84,46 @@ package final class DataJob: HandoverJob {
 
     /// Doesn't block.
     package func access(of app: Configuration.App) -> Access {
-        guard app.database != .none else { return .ready(variables: [:]) }
+        guard app.hasSharedData else { return .ready(variables: [:]) }
         let (place, state) = (DataHome(context).place(of: app), state.value)
         guard place != .elsewhere else { return .elsewhere }
-        let variables = state.plan.map { AppDatabase(of: app.name).variables(in: $0) }
-        guard let variables, place == .here, state.primary != nil, state.lastCluster?.databases?[app.name] != nil else {
+        let variables = app.database == .none ? [:] : state.plan.map { AppDatabase(of: app.name).variables(in: $0) }
+        let hasDatabase = state.primary != nil && state.lastCluster?.databases?[app.name] != nil
+        guard let variables, place == .here, app.database == .none || hasDatabase,
+            app.folder == nil || role(of: app) != nil
+        else {
             return .waiting(variables: variables)
         }
         return .ready(variables: variables)
     }
 
+    /// Nil unless the app's folder follows it. Doesn't block.
+    package func role(of app: Configuration.App) -> FolderRole? {
+        app.folder == nil ? nil : state.value.folders[app.name]?.role
+    }
+
     package func handOver() async {
-        isLeaving.publish(true)
-        defer { isLeaving.publish(false) }
-        let deadline = MonotonicClock.now().advanced(by: Self.maxHandover)
+        await depart(.machine, within: Self.maxHandover.machine)
+        state.update { $0.departure = nil }
+    }
+
+    /// A folder's app is out of reach without this daemon, and the machine may be shutting down.
+    package func stop() async {
+        if state.value.folders.values.contains(where: { $0.lease != nil }) {
+            await depart(.daemon, within: Self.maxHandover.daemon)
+        }
+    }
+
+    private func depart(_ departure: DataState.Departure, within timeout: Duration) async {
+        state.update { $0.departure = departure }
+        let deadline = MonotonicClock.now().advanced(by: timeout)
         while hasMovableRole, MonotonicClock.now() < deadline, await sleepUnlessCancelled(.milliseconds(100)) {}
     }
 
-    /// Whether this node has the primary or the only vote, and another one can take it. A change of the primary counts, too.
     private var hasMovableRole: Bool {
-        let state = state.value
-        guard let node = context.node.view.node, let cluster = state.lastCluster else { return false }
-        guard let primary = state.primary else {
-            return state.searchingSince.map { $0.duration(to: MonotonicClock.now()) < .seconds(15) } == true
-        }
-        let (own, others) = (node.session.node, node.othersInService)
-        if primary == own {
-            return state.isSwitchingOver || others.contains { cluster.servers[$0]?.isStreaming == true }
-        }
-        return cluster.placement.copies.count == 2 && cluster.placement.voters.contains(own) && others.contains(primary)
+        context.node.view.node.map {
+            state.value.hasMovableRole(on: $0.session.node, others: $0.othersInService, at: MonotonicClock.now())
+        } ?? false
     }
 
     // MARK: - Reports
@@ -117,38 +137,55 @@ package final class DataJob: HandoverJob {
     }
 
     private func reporter(_ view: NodeView, at now: Instant) -> DataReporter? {
-        let home = DataHome(apps: view.configuration.apps, homes: context.homes.linked)
-        guard let node = view.node, !home.apps.isEmpty || !node.records.databaseNames.isEmpty else { return nil }
+        let (home, state) = (DataHome(context), state.value)
+        guard let node = view.node,
+            !home.apps.isEmpty || !(node.records.databaseNames + node.records.folderNames + state.volumes).isEmpty
+        else { return nil }
         return DataReporter(
-            node: node, home: home, state: state.value, hasEngines: EngineStore(context: context).newestMajor != nil,
-            now: now)
+            node: node, home: home, state: state, hasEngines: EngineStore(context: context).newestMajor != nil, now: now
+        )
     }
 
     // MARK: - Running
 
     package func run() async {
+        services.streams.serve()
         await withDiscardingTaskGroup { group in
             group.addTask { await self.goal.run(forEach: { $0 }) { await self.pursue($0) } }
-            await settings.run(forEach: { $0.contains { $0.database != .none } }) {
-                await self.updateGoal(isPolling: $0)
-            }
+            group.addTask { await self.folderGoals.run(forAll: { $0 }) { await self.pursue($0) } }
+            await settings.run(forEach: { $0 }) { await self.updateGoals(for: $0) }
         }
+        context.service.setMovableRole(false)
     }
 
-    private func updateGoal(isPolling: Bool) async {
-        defer { context.service.setMovableRole(false) }
+    private func updateGoals(for apps: [Configuration.App]) async {
         guard await context.changes.node(once: { _ in true }) != nil else { return }
+        let isPolling = apps.contains(where: \.hasSharedData)
         repeat {
-            let record = context.node.records.dataPlan
-            state.update { $0.adopt(record) }
-            let (home, plan) = (DataHome(context), state.value.plan)
-            if let plan {
-                goal.publish(home.ownApps.isEmpty && home.names(at: .open).isEmpty ? .stop : .run(plan))
-            } else {
-                goal.publish(home.ownApps.isEmpty ? nil : .found)
+            let (record, home) = (context.node.records.dataPlan, DataHome(context))
+            state.update {
+                $0.adopt(record)
+                $0.needsPostgres = home.needsPostgres
             }
-            context.service.setMovableRole(hasMovableRole)
+            let isUsed = !home.apps(at: .here).isEmpty
+            goal.publish(
+                state.value.plan.map { isUsed || !home.apps(at: .open).isEmpty ? .run($0) : .stop }
+                    ?? (isUsed ? .found : nil))
+            let local = apps.filter { $0.folder == nil && state.value.folders[$0.name] != nil }
+            folderGoals.publish(home.usedFolders.map(FolderGoal.follow) + local.map { .unfollow($0.name) })
+            context.service.setMovableRole(isPolling && hasMovableRole)
         } while isPolling ? await sleepUnlessCancelled(.milliseconds(250)) : false
+    }
+
+    private func pursue(_ goal: FolderGoal) async {
+        switch goal {
+        case .follow(let app): await FolderKeeper(app, services: services).run()
+        case .unfollow(let app):
+            while state.value.folders[app]?.role != nil, (try? await FolderVolume(app: app).call("unfollow")) == nil {
+                guard await sleepUnlessCancelled(.seconds(5)) else { return }
+            }
+            state.update { $0.folders[app] = nil }
+        }
     }
 
     private func pursue(_ goal: Goal) async {
@@ -161,12 +198,11 @@ package final class DataJob: HandoverJob {
             guard let credentials = try? DataCredentials(plan) else {
                 return context.logger.error("the data engines have no certificate")
             }
-            let runner = DataRunner(
-                context: context, plan: plan, credentials: credentials, client: EngineClient(credentials), state: state,
-                isLeaving: isLeaving)
-            client.value = runner.client
-            await runner.run(forwarder: forwarder, lanPort: lanPort)
-            client.value = nil
+            let client = EngineClient(plan, credentials)
+            services.client.value = client
+            await DataRunner(context: context, plan: plan, credentials: credentials, client: client, state: state)
+                .run(forwarder: forwarder, lanPort: lanPort)
+            services.client.value = nil
         }
     }
 }

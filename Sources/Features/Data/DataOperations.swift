@@ -7,7 +7,7 @@ internal import Wire
 
 extension Permission {
     static let data = daemonUser(
-        otherwise: "Nothing was changed. The databases hold the apps' data, so this needs root. Use sudo.")
+        otherwise: "Nothing was changed. This gets at the apps' data, so it needs root. Use sudo.")
 }
 
 /// Returns the variables with which a client opens an app's database. They are secret.
@@ -59,16 +59,19 @@ struct ForceDatabases: ControlOperation {
 
 /// Executes the operations on the data.
 struct DataOperations: Sendable {
-    let context: any FeatureContext
-    let state: LatestValue<DataState>
-    let client: LockedOptional<EngineClient>
+    let services: DataServices
+
+    private var context: any FeatureContext { services.context }
+    private var state: LatestValue<DataState> { services.state }
+    private var client: LockedOptional<EngineClient> { services.client }
 
     var handlers: [OperationHandler] {
         [
             OperationHandler(GetDataSupport.self) { _ in
                 .init(
                     isReady: state.value.isReady, checkpoints: state.value.checkpoints,
-                    seesPrimary: state.value.primary != nil)
+                    seesPrimary: state.value.lastCluster != nil && state.value.searchingSince == nil,
+                    kept: state.value.keptGenerations)
             },
             OperationHandler(GetDatabaseLogin.self) { try login(of: $0.app) },
             OperationHandler(DeleteDatabase.self) { try await delete($0) },
@@ -120,7 +123,7 @@ struct DataOperations: Sendable {
 
     private func force(allowsEmpty: Bool) async throws(Refusal) -> String {
         guard let node = context.node.view.node, let plan = state.value.plan, client.value != nil else {
-            throw Refusal("no app has a database in this home. Nothing was changed")
+            throw Refusal("no app has a database or a folder that follows in this home. Nothing was changed")
         }
         let (state, answers) = (state.value, await context.peers.dataSupport())
         guard state.isStuck(at: context.changes.publishedAt), !answers.contains(where: \.support.seesPrimary) else {
@@ -128,7 +131,9 @@ struct DataOperations: Sendable {
         }
         let copy = Survivor(
             among: answers.map { ($0.node, $0.support.checkpoints) }, plan: plan, last: state.lastCluster)
-        guard let survivor = copy?.node ?? (allowsEmpty ? answers.first(where: \.support.isReady)?.node : nil) else {
+        // The folders elect their own owners, once etcd runs.
+        let spare = allowsEmpty || !state.needsPostgres ? answers.first(where: \.support.isReady)?.node : nil
+        guard let survivor = copy?.node ?? spare else {
             throw Refusal(
                 "no node that is on has a copy. Switch one on that has. Or start with empty databases (`bramble database force --empty`), "
                     + "and restore a backup. Nothing was changed")
@@ -138,7 +143,7 @@ struct DataOperations: Sendable {
             throw Refusal("this node can't store that. Nothing was changed")
         }
         context.events.record(
-            .app, "\(node.name(of: survivor)) was forced to carry on with the databases.", level: .warning)
+            .app, "\(node.name(of: survivor)) was forced to carry on with the apps' data.", level: .warning)
         return node.name(of: survivor)
     }
 }

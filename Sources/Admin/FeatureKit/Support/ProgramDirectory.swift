@@ -57,6 +57,9 @@ package struct ProgramDirectory: Sendable {
     /// The last release that passed its health checks; nil if there is none.
     package var lastKnownGood: ReleaseID? { target(ofSymlink: "proven") }
 
+    /// The release that systemd has last been asked to run.
+    package var current: ReleaseID? { target(ofSymlink: "current") }
+
     private func target(ofSymlink name: String) -> ReleaseID? {
         var target = [UInt8](repeating: 0, count: 4096)
         let count = readlink("\(appDirectory)/\(name)", &target, target.count)

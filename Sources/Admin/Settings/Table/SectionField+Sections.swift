@@ -97,8 +97,19 @@ extension SectionField<Configuration.App> {
                     "`\"postgres\"` gives a program that Bramble runs [a database](postgres.md) that survives the loss of a Pi"
             ),
             Self(
+                "data", \.storage, .choice,
+                help:
+                    "with `\"follow\"`, one Pi runs the app, and [its state folder moves with it](folders.md). A power cut can lose the last `data_interval`"
+            ),
+            Self(
+                "data_size", \.folderLimits.maxBytes, .size(64 << 20...1024 << 30),
+                help: "the most that a folder that follows may hold. It takes twice that on each card with a copy"),
+            Self(
+                "data_interval", \.folderLimits.interval, .duration(from: .seconds(5), to: .seconds(3600)),
+                help: "how often the other Pis get the changes of a folder that follows"),
+            Self(
                 "home", \.home, .string(Element.parseHome), defaultDescription: "chosen by Bramble",
-                help: "the [home that has its database](postgres.md#linked-homes), if you have several"),
+                help: "the [home that has its data](postgres.md#linked-homes), if you have several"),
             Self(
                 "save_state", \.savesState, .boolean,
                 help: "whether [backups](backup.md#apps-state) include the state folders of a program that Bramble runs"

@@ -10,6 +10,22 @@ extension Configuration {
             case none, postgres
         }
 
+        /// Where an app's state folder is.
+        public enum Storage: String, CaseIterable, Sendable {
+            /// Each node runs the app, and has a folder of its own.
+            case local
+            /// One node runs the app, and the folder moves with it.
+            case follow
+        }
+
+        /// The limits of a folder that follows.
+        public struct Folder: Hashable, Sendable {
+            /// The most that the app may store.
+            public var maxBytes = 1 << 30
+            /// The time between snapshots.
+            public var interval = Duration.seconds(60)
+        }
+
         /// The app's name.
         public var name = ""
         /// The path prefix routed to the app on every host; empty if it is routed only by host.
@@ -40,6 +56,9 @@ extension Configuration {
         public var environment: [String: String] = [:]
         /// The database that it gets.
         public var database = Database.none
+        /// Where its state folder is.
+        public var storage = Storage.local
+        var folderLimits = Folder()
         /// The name of the home that has its data; empty until there are several homes.
         public var home = ""
         /// Whether backups include the state folders of a published program.
@@ -58,12 +77,18 @@ extension Configuration {
         /// Creates an app with default settings.
         public init() {}
 
+        /// The limits of its state folder; nil unless that follows it.
+        public var folder: Folder? { storage == .follow ? folderLimits : nil }
+
+        /// Whether it has data that several nodes share, in one home.
+        public var hasSharedData: Bool { database != .none || storage == .follow }
+
         /// `routes` plus a root route for each of `hosts`.
         public var allRoutes: [HostPath] { hosts.map { HostPath(host: $0, path: "/") } + routes }
 
         /// `backups`, after the home that has the app's data. Other homes run no copy, so their requests go there.
         public var allBackups: [AppBackup] {
-            database == .none || home.isEmpty ? backups : [.home(home)] + backups.filter { $0 != .home(home) }
+            !hasSharedData || home.isEmpty ? backups : [.home(home)] + backups.filter { $0 != .home(home) }
         }
 
         /// The value of the key `port`, which is the port inside the container if there is one.
@@ -116,9 +141,11 @@ extension Configuration {
             let problem = SettingProblem("does nothing without check", advice: "Add it, such as check = \"/up\".")
             reader.report("\(section).check_host", .string(host.description), problem, severity: .warning)
         }
-        if !app.home.isEmpty, app.database == .none, !reader.hasErrors(in: "\(section).database") {
+        if !app.home.isEmpty, !app.hasSharedData, !reader.hasErrors(in: "\(section).database"),
+            !reader.hasErrors(in: "\(section).data")
+        {
             reader.report(
-                "\(section).home", .string(app.home), SettingProblem("does nothing without database"),
+                "\(section).home", .string(app.home), SettingProblem("does nothing without database or data"),
                 severity: .warning)
         }
         if app.stripsPrefix, app.path.isEmpty, app.routes.isEmpty {
@@ -168,7 +195,11 @@ extension Configuration.App: CustomStringConvertible {
     }
 
     private var dataDescription: String {
-        database == .none ? "" : ", database \(database.rawValue)" + (home.isEmpty ? "" : " in \(home)")
+        let limits = folder.map {
+            ", data follows, \(SizeFormat.format($0.maxBytes)), every \(DurationFormat.format($0.interval))"
+        }
+        return (database == .none ? "" : ", database \(database.rawValue)") + (limits ?? "")
+            + (hasSharedData && !home.isEmpty ? " in \(home)" : "")
     }
 }
 

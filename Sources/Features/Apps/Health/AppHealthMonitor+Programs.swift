@@ -80,6 +80,13 @@ extension AppHealthMonitor {
         }
     }
 
+    /// Whether the node that runs an app whose folder follows it has yet to try new settings.
+    func isOwnerRestarting(_ app: String) -> Bool {
+        let owners = remoteUpstreams(of: app).filter { $0.problem != .standby }.map(\.node)
+        let programs = state.withLock { $0.programs(of: app, except: node) }
+        return owners.contains { [.waiting, .inProgress].contains(programs[$0]?.restart) }
+    }
+
     /// The app's upstreams on the other reachable nodes.
     func remoteUpstreams(of app: String) -> [LoadBalancer.UpstreamState] {
         let upstreams = registry.statuses.first { $0.route.name == app }?.upstreams.map(\.state) ?? []

@@ -1,3 +1,4 @@
+internal import AppData
 internal import Balancing
 internal import ClusterState
 internal import Containers
@@ -16,6 +17,7 @@ final class AppHealthMonitor: Sendable {
     /// The proxy's routing table.
     let registry: AppRegistry
     let node: NodeID
+    let data: DataJob?
     let state = Mutex(AppHealthState())
     /// It has its own lock, so that a report never waits while the routing table is rebuilt.
     private let published = Mutex(AppsSnapshot())
@@ -28,6 +30,7 @@ final class AppHealthMonitor: Sendable {
     init(_ context: any FeatureContext) {
         let apps = context.apps
         (self.context, registry, node) = (context, apps.registry, apps.startup.node)
+        data = context.jobs.first(DataJob.self)
         state.withLock { $0.drainedApps = apps.startup.drainedApps }
         apply(context.node.view.configuration)
     }
@@ -150,8 +153,11 @@ final class AppHealthMonitor: Sendable {
         guard let app, var check = storedCheck else { return true }
         let startedAt = MonotonicClock.now()
         let lastBeforePause = state.withLock { $0.pausedApps.contains(name) ? $0.reports[name] : nil }
-        let problem = if let lastBeforePause { lastBeforePause.problem } else { await Self.run(&check, of: app) }
-        guard !Task.isCancelled else { return true }
+        let role = data?.role(of: app)
+        var problem: UpstreamProblem? =
+            role == .standby ? .standby : role == .moving ? .starting : lastBeforePause?.problem
+        if role?.isOwner != false, lastBeforePause == nil { problem = await Self.run(&check, of: app) }
+        guard !Task.isCancelled, role == data?.role(of: app) else { return Task.isCancelled }
         let isDrained = state.withLock { [check] state in
             if state.checks[name] == storedCheck { state.checks[name] = check }
             if problem != nil {
@@ -161,22 +167,30 @@ final class AppHealthMonitor: Sendable {
             }
             return state.drainedApps.contains(name) || state.updatingApps.contains(name)
         }
+        if case .owner(let since) = role, problem != nil,
+            state.withLock({ $0.isStarting(app, ownedSince: since, at: startedAt) })
+        {
+            problem = .starting
+        }
         let report = UpstreamReport(
             app: name, problem: problem, isDraining: isDrained || context.node.view.node?.isDraining ?? false,
             load: UInt16(clamping: registry.inFlightCount(of: name)))
         let previous = state.withLock { state in
             defer { state.reports[name] = report }
             if problem == nil { state.everHealthy.insert(name) }
+            if problem?.isPlanned == true { state.everHealthy.remove(name) }
             return state.reports[name]
         }
         registry.recordHealthCheck(report, since: startedAt, at: MonotonicClock.now())
-        if previous?.problem != problem { logHealthChange(report, of: app) }
+        if previous?.problem != problem, problem?.isPlanned != true { logHealthChange(report, of: app) }
         // An app that is starting or being updated hasn't failed.
-        if let previous, !report.isDraining, (previous.problem == nil) != (problem == nil) {
+        if let previous, !report.isDraining, (previous.problem == nil) != (problem == nil),
+            (problem ?? previous.problem)?.isPlanned != true
+        {
             (problem == nil ? AppEvent.up : .down).record(app: name, in: context)
         }
         reportStatus()
-        return problem == nil
+        return problem == nil || problem == .standby
     }
 
     private static func run(_ check: inout UpstreamHealthCheck, of app: Configuration.App) async -> UpstreamProblem? {
@@ -206,6 +220,9 @@ final class AppHealthMonitor: Sendable {
 }
 
 extension UpstreamProblem {
+    /// Whether the copy isn't meant to answer now.
+    var isPlanned: Bool { self == .standby || self == .starting }
+
     /// The text for the owner. `port` is nil for a container, whose port outside means nothing to them.
     func message(for port: UInt16?) -> String {
         port == nil && self == .connectionRefused
@@ -221,6 +238,8 @@ extension AppRoute {
             port: app.port)
         (stripsPrefix, policy, connectTimeout) = (app.stripsPrefix, app.balancingPolicy, app.connectTimeout)
         (queueTimeout, responseTimeout, idleTimeout) = (app.queueTimeout, app.responseTimeout, app.idleTimeout)
+        // Requests wait while the only copy moves.
+        if app.folder != nil { queueTimeout = max(queueTimeout, app.startTimeout) }
         (maxInFlight, backups, routes) = (app.maxConcurrentRequests ?? .max, app.allBackups, app.routes)
     }
 }

@@ -41,6 +41,12 @@ struct AppHealthState {
         }
     }
 
+    /// Whether the only copy of an app whose folder follows it is being updated, or hasn't answered since it got here.
+    func isStarting(_ app: Configuration.App, ownedSince since: Instant, at now: Instant) -> Bool {
+        let hasAnswered = reports[app.name].map { $0.problem?.isPlanned != true } ?? false
+        return updatingApps.contains(app.name) || !hasAnswered && since.duration(to: now) < app.startTimeout
+    }
+
     /// What the nodes other than `node` report about an app's program.
     func programs(of app: String, except node: NodeID) -> [NodeID: ProgramReport] {
         programs.filter { $0.key != node }.compactMapValues { $0.first { $0.app == app } }

@@ -56,11 +56,17 @@ struct ProgramRollout {
             isWaiting = true
             return healthMonitor.releaseLock(of: app, for: .rollout)
         }
+        let role = settings.flatMap { data?.role(of: $0) }
+        // A node without the folder can't try a release, so it takes the one that has worked for the owner.
+        let isUnproven =
+            role?.isOwner == false
+            && release.map { $0 != update.current && !healthMonitor.isRunningElsewhere($0, of: app) } == true
+        defer { isWaiting = isWaiting || isUnproven }
         let desired = settings.flatMap { settings in
             guard let release else { return isAwaitingRelease ? update.current : nil }
-            return containers?.isAllowed(release, for: settings) == false ? update.current : release
+            return isUnproven || containers?.isAllowed(release, for: settings) == false ? update.current : release
         }
-        while !isWaiting, let step = nextStep(settings, desired: desired) {
+        while !isWaiting, let step = nextStep(settings, desired: desired, role: role) {
             do throws(ProgramDirectory.Failure) { try execute(step, settings, desired: desired) } catch {
                 logger.error("the program of \(app) can't be changed on this node: \(error)")
                 guard recover(from: error, in: step, desired: desired) else { break }
@@ -77,13 +83,20 @@ struct ProgramRollout {
         settings.map { containers?.environment(of: $0, for: release, in: directory) ?? ProgramEnvironment($0) }
     }
 
-    private mutating func nextStep(_ settings: Configuration.App?, desired: ReleaseID?) -> RollingUpdate.Step? {
+    private mutating func nextStep(_ settings: Configuration.App?, desired: ReleaseID?, role: FolderRole?)
+        -> RollingUpdate.Step?
+    {
         let isStarted = directory.isStarted
         // Until systemd has stopped the old program, that one passes the checks.
         if update.isOutOfService, !isStarted { healthMonitor.resetHealthySince(of: app) }
         var inputs = healthMonitor.rollingUpdateInputs(of: app, desired: desired)
         inputs.isStarted = isStarted
-        inputs.lacksLock = !(update.needsLock && healthMonitor.acquireLock(of: app, for: .rollout))
+        inputs.lacksLock = role == nil && !(update.needsLock && healthMonitor.acquireLock(of: app, for: .rollout))
+        if let role {
+            inputs.nodesAhead = !role.isOwner && healthMonitor.isOwnerRestarting(app) ? 1 : 0
+            // systemd doesn't start it here.
+            if !role.isOwner, desired != nil, directory.current == desired { inputs.healthySince = .zero }
+        }
         if let settings, let environment = environment(settings, for: update.current) {
             (inputs.startTimeout, inputs.environment) = (settings.startTimeout, environment)
             inputs.hasStaleEnvironment = update.current.map { !directory.isConfigured($0, environment) } ?? false

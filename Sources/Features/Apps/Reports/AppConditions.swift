@@ -11,6 +11,8 @@ struct AppConditions {
     let awaitsUpload: Bool
     /// Whether its data is in another home, which alone runs it.
     var isElsewhere = false
+    /// Whether its folder follows it, and no node has that now. The folder has a condition of its own.
+    var lacksFolder = false
 
     var all: [Condition] {
         guard !isElsewhere else {
@@ -21,7 +23,8 @@ struct AppConditions {
                     message: "The app \(app.name) runs in the home that has its data, and that doesn't answer.")
             ]
         }
-        return [awaitsImage ? nil : down ?? degraded, rejectedRelease, rejectedSettings, missing].compactMap { $0 }
+        return [awaitsImage || lacksFolder ? nil : down ?? degraded, rejectedRelease, rejectedSettings, missing]
+            .compactMap { $0 }
     }
 
     /// A first download can take an hour. If it fails, the image has a condition of its own.

@@ -35,6 +35,11 @@ final class StateDeletionJob: Job {
         guard let node = await context.changes.node(once: { $0.hasCaughtUp }), !node.hasLostState else {
             return .failure("Nothing was changed, because this node isn't up to date. Try again, or use another one.")
         }
+        guard context.node.view.configuration.apps.first(where: { $0.name == app })?.folder == nil else {
+            return .failure(
+                "Nothing was changed, because the folder of \(app) follows it. Remove the app from the settings, and then run `sudo bramble folder delete \(app)`."
+            )
+        }
         guard !Self.isRestoring(app, node) else {
             return .failure(
                 "Nothing was changed, because restored state of \(app) still waits for a Pi. Assign or drop that first."

@@ -74,7 +74,7 @@ final class BackupCreator: Sendable {
         let missingReleases = index.missing
         await addStates(of: configuration.programs, node, to: &index)
         let source = StoreBackupSource(
-            store: store, states: states, databases: context.jobs.first((any DatabaseAccess).self))
+            store: store, states: states, jobs: context.jobs)
         // The survey may have revealed a loss. The other records must match the releases that were planned.
         var records = node.records
         for record in context.node.view.node?.records.all ?? []
@@ -112,14 +112,20 @@ final class BackupCreator: Sendable {
         index.optedOut = apps.filter { !$0.savesState }.map(\.name).sorted()
         let included = Set(apps.filter(\.savesState).map(\.name))
         guard !included.isEmpty else { return }
-        let survey = await states.survey(included, of: node)
+        func entries(_ kind: SharedDataKind, _ make: (String, UInt64) -> BackupIndex.AppState) -> [BackupIndex
+            .AppState]?
+        {
+            let sizes = context.jobs.sharedData(kind)?.sizes.filter { included.contains($0.key) } ?? [:]
+            return sizes.isEmpty ? nil : sizes.sorted { $0.key < $1.key }.map(make)
+        }
+        index.databases = entries(.database) { .init(databaseOf: $0, bytes: $1) }
+        index.folders = entries(.folder) { .init(folderOf: $0, bytes: $1) }
+        let local = included.subtracting(index.folders?.map(\.app) ?? [])
+        guard !local.isEmpty else { return }
+        let survey = await states.survey(local, of: node)
         index.states = survey.states
-        let sizes =
-            context.jobs.first((any DatabaseAccess).self)?.databaseSizes.filter { included.contains($0.key) } ?? [:]
-        index.databases =
-            sizes.isEmpty ? nil : sizes.sorted { $0.key < $1.key }.map { .init(databaseOf: $0, bytes: $1) }
         // Only a program that Bramble runs gets a state folder, which outlasts the program's removal.
-        let hasProgram = node.site.hosts.contains { $0.site.flatMap(AppSite.app(of:)).map(included.contains) == true }
+        let hasProgram = node.site.hosts.contains { $0.site.flatMap(AppSite.app(of:)).map(local.contains) == true }
         if hasProgram || !survey.states.isEmpty { index.missing += survey.failures }
     }
 

@@ -22,7 +22,7 @@ final class CardStateRecorder: Sendable {
         let snapshot = context.node.view
         guard let node = snapshot.node, node.hasCurrentSettings else { return folders.used }
         let (id, name) = (node.session.node, snapshot.configuration.node.name)
-        let apps = Set(snapshot.configuration.programs.filter(\.savesState).map(\.name))
+        let apps = Set(snapshot.configuration.programs.filter { $0.savesState && $0.folder == nil }.map(\.name))
         let present = Set(node.members.filter(\.state.isPresent).map(\.id))
         let lossID = NodeID(high: .random(in: 0 ... .max), low: .random(in: 0 ... .max))
         changes.withLock { changes in

@@ -10,7 +10,7 @@ struct StoreBackupSource: BackupSource {
 
     let store: ObjectStore
     let states: AppStateCollector
-    let databases: (any DatabaseAccess)?
+    let jobs: [any Job]
 
     private static let chunkSize: UInt64 = 64 << 10
 
@@ -32,8 +32,10 @@ struct StoreBackupSource: BackupSource {
     }
 
     func read(_ state: BackupIndex.AppState, to sink: Sink) async throws -> AppStateEnd {
-        guard state.isDatabase, let databases else { return try await states.read(state, to: sink) }
-        return AppStateEnd(problem: try await databases.dumpDatabase(of: state.app, to: sink))
+        guard let data = state.sharedKind.flatMap(jobs.sharedData) else {
+            return try await states.read(state, to: sink)
+        }
+        return AppStateEnd(problem: try await data.dump(of: state.app, to: sink))
     }
 
     private func open(_ id: ObjectID) -> (descriptor: Int32, size: UInt64)? {
@@ -45,4 +47,9 @@ struct StoreBackupSource: BackupSource {
             return nil
         }
     }
+}
+
+extension BackupIndex.AppState {
+    /// Nil for the state folder of one node.
+    var sharedKind: SharedDataKind? { isDatabase ? .database : isFolder ? .folder : nil }
 }

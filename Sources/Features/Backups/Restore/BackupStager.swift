@@ -1,4 +1,5 @@
 internal import Backups
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Releases
 internal import Wire
@@ -10,7 +11,7 @@ struct BackupStager {
     private var snapshot: ClusterSnapshot?
     private var state: BackupIndex.AppState?
     private var stateFolders: [SavedCluster.StateFolder] = []
-    private var databases: [String: ObjectID] = [:]
+    private var dumps: [SharedDataKind: [String: ObjectID]] = [:]
     /// Whether the store has the current object already.
     private var isKnown = false
 
@@ -32,7 +33,7 @@ struct BackupStager {
             snapshot, leaseIdentity: snapshot.leaseIdentity,
             main: summary.index.sites.first { $0.host == nil }?.current.flatMap { ReleaseID($0) },
             stateFolders: stateFolders, objects: try stager.commit())
-        (cluster.index, cluster.databases) = (summary.index, databases)
+        (cluster.index, cluster.dumps) = (summary.index, dumps)
         cluster.notes =
             summary.missing + summary.warnings
             + summary.index.optedOut.map { "The backup has no state of the app \($0), as its settings say." }
@@ -56,7 +57,7 @@ struct BackupStager {
         case .appStateEnd(let end):
             let (object, size) = try stager.finishObject()
             guard end.problem == nil, let state, let node = NodeID(state.nodeID) else { return }
-            guard !state.isDatabase else { return databases[state.app] = object }
+            if let kind = state.sharedKind { return dumps[kind, default: [:]][state.app] = object }
             stateFolders.append(.init(node: node, nodeName: state.node, app: state.app, object: object, size: size))
         case .data(let bytes): if !isKnown { try stager.write(bytes) }
         }

@@ -55,7 +55,7 @@ struct RestoreExecutor {
             }
             try await restoreState()
             for site in plan.saved.sites where site.isEngines { try await restore(site) }
-            await plan.databases.run(context, journal: &journal, reportStep: reportStep)
+            await plan.sharedData.run(context, journal: &journal, reportStep: reportStep)
             for site in plan.saved.sites where site.isProgram && !site.isEngines { try await restore(site) }
             if let links = plan.links { try await updateSite { ((), links.storeReceipts(in: &$0, at: $1)) } }
             if plan.isBlank { try await restoreJobStates() }

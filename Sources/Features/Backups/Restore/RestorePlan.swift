@@ -24,7 +24,7 @@ struct RestorePlan: Sendable {
     /// Whether the credentials among the settings are restored.
     let restoresSecrets: Bool
     let restoresState: Bool
-    private let restoresDatabases: Bool
+    private let restoresSharedData: Bool
     let keepsAdded: Bool?
     let adminPassword: SavedCredentials.AdminPassword
     let settings: SettingsRestore
@@ -86,8 +86,8 @@ struct RestorePlan: Sendable {
             edits: settings.held + (links?.edits(for: confirmed) ?? []), leaseIdentity: identity?.seed,
             hasAppliedNames: settings.appliesHeldNames, removesAdded: !(options.keepAdded ?? !isBlank))
         let selection = try StateSelection(saved, stated: options.nodes ?? [:], node: node, isBlank: isBlank)
-        // The state of a replaced Pi comes from an earlier backup, and the databases have survived without it.
-        restoresDatabases =
+        // The state of a replaced Pi comes from an earlier backup, and the shared data has survived without it.
+        restoresSharedData =
             restoresState && (isBlank || options.nodes?.isEmpty != false && CardStateReport(node: node).lost.isEmpty)
         (states, skippedStates) = (selection.states, selection.skipped)
         let restored = values.applying(edits)
@@ -97,8 +97,8 @@ struct RestorePlan: Sendable {
         try checkSites()
     }
 
-    var databases: DatabaseRestore {
-        DatabaseRestore(dumps: saved.databases, isWanted: restoresDatabases, isBlank: isBlank)
+    var sharedData: SharedDataRestore {
+        SharedDataRestore(dumps: saved.dumps, isWanted: restoresSharedData, isBlank: isBlank)
     }
 
     /// The one change of the settings.

@@ -68,7 +68,7 @@ struct RestorePreviewBuilder {
             + saved.damagedSites.map {
                 "The restore skips \($0), because some of its files are missing from the backup."
             }
-            + plan.settings.notes + siteNotes + lossNotes + credentialNotes + stateNotes + plan.databases.notes
+            + plan.settings.notes + siteNotes + lossNotes + credentialNotes + stateNotes + plan.sharedData.notes
             + nodeNotes
     }
 

@@ -28,8 +28,8 @@ struct SavedCluster: Sendable {
     /// The sites whose current release is incomplete, as messages call them.
     private(set) var damagedSites: [String] = []
     private(set) var stateFolders: [StateFolder]
-    /// The dump of each app's database.
-    var databases: [String: ObjectID] = [:]
+    /// The dump of each app's database, and of each folder that follows.
+    var dumps: [SharedDataKind: [String: ObjectID]] = [:]
     /// Nil for a data folder.
     var index: BackupIndex?
     /// What the file lacks, in full sentences.

@@ -5,7 +5,7 @@ import { isReported } from "../../conditions/state.js";
 import { liveBadge, message } from "../../pages/deploy/parts.js";
 import { session } from "../../session.js";
 import { latest } from "../../stream.js";
-import { button, card, facts, format, h, meter, notice, toast } from "../../ui/index.js";
+import { button, card, facts, format, h, meter, toast } from "../../ui/index.js";
 
 /** @typedef {import("../../types.js").Status} Status */
 /**
@@ -72,7 +72,7 @@ async function updateImage(app) {
 export const appCards = (status, app) => {
   const image = findImage(status, app);
   if (!image) return;
-  const { reference, state, digest, bytes, problem, volumes = [] } = image;
+  const { reference, state, digest, bytes, problem } = image;
   const isFile = findApp(status, app)?.image === "file";
   const isBusy = state === "pulling" || state === "building";
   const label = state === "waiting" ? "Start without a folder" : "Update the image";
@@ -88,6 +88,5 @@ export const appCards = (status, app) => {
     progress(status, app),
     !isReported("image", app) && message("bad", problem),
     digest && facts([["Digest", h("code", { title: digest }, digest.replace(/^\w+:/, "").slice(0, 12))], bytes && ["Size", format.bytes(bytes)]]),
-    volumes.length > 0 && notice("neutral", `Each Pi has its own copy of ${format.list(volumes)}. What the app stores on one Pi isn't on the others. Backups include this data.`),
   );
 };

@@ -12,7 +12,10 @@ struct GetDataSupport: ControlOperation {
         let isReady: Bool
         /// The position of the last checkpoint, for each generation of which it has PostgreSQL's data.
         let checkpoints: [String: UInt64]
+        /// Whether it sees a primary, or without databases a majority.
         let seesPrimary: Bool
+        /// The earlier generations whose data it keeps, oldest first.
+        let kept: [String]?
         var hasRoom = DataHelper.hasRoom
     }
 

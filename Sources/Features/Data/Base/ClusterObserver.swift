@@ -11,7 +11,7 @@ struct ClusterObserver {
     let forwarder: PrimaryForwarder
     let state: LatestValue<DataState>
 
-    private static let interval = (usual: Duration.seconds(1), withoutPrimary: Duration.milliseconds(250))
+    private static let interval = (usual: Duration.seconds(1), searching: Duration.milliseconds(250))
 
     /// Runs until the task is cancelled.
     func run() async {
@@ -24,14 +24,15 @@ struct ClusterObserver {
             let addresses = EngineAddress.addresses(in: snapshot)
             let present = Set(snapshot.members.filter(\.state.isPresent).map(\.id))
             let cluster = await read(addresses, present: present, own: snapshot.session.node)
-            let primary = await findPrimary(in: cluster, addresses, present: present)
+            let primary = state.value.needsPostgres ? await findPrimary(in: cluster, addresses, present: present) : nil
             forwarder.setPrimary(primary.flatMap { addresses[$0] })
             state.update {
                 ($0.cluster, $0.lastCluster, $0.primary) = (cluster, cluster ?? $0.lastCluster, primary)
-                $0.searchingSince = primary == nil ? $0.searchingSince ?? MonotonicClock.now() : nil
+                let isWorking = $0.needsPostgres ? primary != nil : cluster != nil
+                $0.searchingSince = isWorking ? nil : $0.searchingSince ?? MonotonicClock.now()
             }
         } while await sleepUnlessCancelled(
-            state.value.primary == nil ? Self.interval.withoutPrimary : Self.interval.usual)
+            state.value.searchingSince == nil ? Self.interval.usual : Self.interval.searching)
     }
 
     /// Asks the local etcd, then those on present nodes, and then the others.

@@ -8,6 +8,9 @@ indirect enum ConfigValue: Equatable, Sendable {
     case list([Self])
     case table([String: Self])
 
+    /// etcd takes keys and values in this form.
+    static func base64(_ text: String) -> Self { .text(DataHelper.encode(text)) }
+
     /// The same value always gives the same text.
     var json: String {
         switch self {

@@ -27,12 +27,15 @@ struct DataCluster: Equatable, Sendable {
     static let scope = "bramble"
     static let copiesKey = "/bramble/copies"
     static let databasesKey = "/bramble/databases"
+    static let enginesPrefix = "/bramble/engines/"
     static let patroniConfigKey = patroniPrefix + "config"
     private static let patroniPrefix = "/service/\(scope)/"
 
     var placement = Placement()
     /// The nodes whose Patroni is running.
     var servers: [NodeID: Server] = [:]
+    /// The engines that the etcd of each member runs with.
+    var etcdEngines: [NodeID: String] = [:]
     /// The replicas that count for a synchronous commit.
     var synchronous: [NodeID] = []
     /// The size of each app's database, in bytes; nil until the primary has listed them.
@@ -55,6 +58,11 @@ struct DataCluster: Equatable, Sendable {
         placement = Placement(
             copies: (keys[Self.copiesKey] ?? "").split(separator: " ").compactMap { NodeID($0) }, members: members,
             primary: keys[Self.patroniPrefix + "leader"].flatMap(EngineAddress.node(in:)))
+        placement.owners = keys.filter {
+            $0.key.hasPrefix(FolderLeases.prefix) && $0.key.hasSuffix(FolderLeases.leaseSuffix)
+        }
+        .sorted { $0.key < $1.key }.compactMap { NodeID($0.value) }
+        for member in members { etcdEngines[member.node] = keys[Self.enginesPrefix + "\(member.node)"] }
         for key in keys.keys where key.hasPrefix(Self.patroniPrefix + "members/") {
             if let node = EngineAddress.node(in: String(key.suffix(33))) { servers[node] = decode(Server.self, key) }
         }

@@ -1,4 +1,5 @@
 internal import ControlAPI
+internal import FeatureKit
 internal import FoundationEssentials
 internal import Glibc
 internal import LinuxPlatform
@@ -7,8 +8,21 @@ internal import Releases
 /// Why the engines can't do something. The text has full sentences, and no secrets.
 struct DataFailure: Error, Hashable, CustomStringConvertible {
     let description: String
+    /// The same as a clause.
+    let reason: String
+    /// Whether the helper's input has ended early, which is no fault of this node.
+    private(set) var isFromSource = false
 
-    init(_ description: String) { self.description = description }
+    init(_ description: String, reason: String? = nil) {
+        (self.description, self.reason) = (
+            description, reason ?? String(description.dropLast(description.last == "." ? 1 : 0))
+        )
+    }
+
+    init(reason: String, isFromSource: Bool = false) {
+        self.init(reason.asSentence, reason: reason)
+        self.isFromSource = isFromSource
+    }
 }
 
 /// The client of the script `data/helper`, which runs the engines as root.
@@ -36,7 +50,7 @@ enum DataHelper {
     /// Only `bramble.service` sets the variable. It has no default, so that a test never uses its host's services.
     static let path = getenv("BRAMBLE_DATA").map { String(cString: $0) }
     static let folder = "/var/lib/bramble-data"
-    private static let unit = "bramble-data.socket"
+    static let unit = "bramble-data.socket"
 
     /// Whether the card has room for some more of the log and the tables.
     static var hasRoom: Bool { Directory.freeBytes(in: folder) ?? .max > 64 << 20 }
@@ -48,7 +62,7 @@ enum DataHelper {
             return try await HelperConnection.call(words.joined(separator: " "), at: path, unit: unit, timeout: timeout)
             { $0 }
         } catch {
-            throw DataFailure("\(error).")
+            throw DataFailure("\(error).", reason: error.reportedReason)
         }
     }
 
@@ -82,38 +96,15 @@ enum DataHelper {
     /// Has root verify and keep a file of the store. Returns the fields of its manifest.
     @discardableResult
     static func install(_ file: ObjectID, from store: ObjectStore) async throws(DataFailure) -> [String: String] {
-        var response = ""
-        do throws(SystemError) {
-            let helper = try HelperConnection(path: path ?? "")
-            response = try await helper.perform(threadName: "bramble-data") { () throws(SystemError) in
-                _ = try helper.send(Array("install \(file)\n".utf8)[...])
-                return String(decoding: try helper.exchange(file: store.filePath(of: file)), as: UTF8.self)
-            }.get()
+        let lines: [String]
+        do throws(DataFailure) {
+            lines = try await HelperStream.write("install \(file)") {
+                try await HelperStream.read(file: store.filePath(of: file), to: $0)
+            }
         } catch {
-            throw DataFailure(
-                "The database engines can't be installed: \(error). `systemctl status \(unit)` may show why.")
-        }
-        let lines = response.split(separator: "\n")
-        guard lines.last == "ok" else {
-            throw DataFailure(
-                "The database engines can't be installed: \(lines.last?.trimmingPrefix("error ") ?? "it was interrupted")."
-            )
+            throw DataFailure("The database engines can't be installed: \(error.reason).")
         }
         let pairs = lines.map { $0.split(separator: "=", maxSplits: 1).map(String.init) }.filter { $0.count == 2 }
         return Dictionary(pairs.map { ($0[0], $0[1]) }) { first, _ in first }
-    }
-}
-
-extension HelperConnection {
-    /// Sends a file as the rest of the request, and returns the first 8 KB of the response. Blocks.
-    func exchange(file path: String) throws(SystemError) -> [UInt8] {
-        let file = open(path, O_RDONLY | O_CLOEXEC)
-        guard file >= 0 else { throw SystemError(operation: "read a stored file", code: errno) }
-        defer { _ = Glibc.close(file) }
-        try send(contentsOf: file)
-        closeInput()
-        var bytes: [UInt8] = []
-        while bytes.count < 8192, let more = try receive() { bytes += more }
-        return bytes
     }
 }

@@ -11,15 +11,15 @@ struct DataHome {
         case open
     }
 
+    /// The apps with a database or a folder that follows.
     let apps: [Configuration.App]
     let homes: LinkedHomes?
+    /// The apps whose folder this home has.
+    private let folderNames: [String]
 
     init(_ context: any FeatureContext) {
-        self.init(apps: context.node.view.configuration.apps, homes: context.homes.linked)
-    }
-
-    init(apps: [Configuration.App], homes: LinkedHomes?) {
-        (self.apps, self.homes) = (apps.filter { $0.database != .none }, homes)
+        (apps, homes) = (context.node.view.configuration.apps.filter(\.hasSharedData), context.homes.linked)
+        folderNames = context.node.records.folderNames
     }
 
     func place(of app: Configuration.App) -> Place {
@@ -27,7 +27,15 @@ struct DataHome {
         return homes.others.contains { $0.name == app.home } ? .elsewhere : .open
     }
 
-    func names(at place: Place) -> [String] { apps.filter { self.place(of: $0) == place }.map(\.name) }
+    func apps(at place: Place) -> [Configuration.App] { apps.filter { self.place(of: $0) == place } }
 
-    var ownApps: [String] { names(at: .here) }
+    func databases(at place: Place) -> [String] { apps(at: place).filter { $0.database != .none }.map(\.name) }
+
+    /// The apps whose folder follows them in this home.
+    var usedFolders: [String] {
+        (apps(at: .here) + apps(at: .open).filter { folderNames.contains($0.name) }).filter { $0.folder != nil }.map(
+            \.name)
+    }
+
+    var needsPostgres: Bool { !(databases(at: .here) + databases(at: .open)).isEmpty }
 }

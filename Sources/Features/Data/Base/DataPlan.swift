@@ -28,6 +28,8 @@ struct DataPlan: Codable, Hashable, Sendable {
 
     /// The key of the apps that have a database in this home. Unlike etcd, it can be read while the engines are stopped.
     static let databasesKey = "data/databases"
+    /// The same for the folders that follow.
+    static let foldersKey = "data/folders"
 
     /// The name of the generation, and of its folder on each node.
     var generation: String { "\(number)-\(nonce)" }
@@ -54,7 +56,7 @@ struct DataPlan: Codable, Hashable, Sendable {
 
     private static func random(bytes: Int) -> String { hexadecimal((0..<bytes).map { _ in .random(in: 0...255) }) }
 
-    private static func hexadecimal(_ bytes: some Sequence<UInt8>) -> String {
+    static func hexadecimal(_ bytes: some Sequence<UInt8>) -> String {
         bytes.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
     }
 }
@@ -62,4 +64,5 @@ struct DataPlan: Codable, Hashable, Sendable {
 extension SharedRecords {
     var dataPlan: DataPlan? { value(DataPlan.self, at: DataPlan.key) }
     var databaseNames: [String] { value([String].self, at: DataPlan.databasesKey) ?? [] }
+    var folderNames: [String] { value([String].self, at: DataPlan.foldersKey) ?? [] }
 }

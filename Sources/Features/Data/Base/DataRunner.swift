@@ -15,8 +15,6 @@ struct DataRunner: Sendable {
     let credentials: DataCredentials
     let client: EngineClient
     let state: LatestValue<DataState>
-    /// Whether this node is about to be switched off or restarted.
-    let isLeaving: LatestValue<Bool>
 
     /// Runs until the task is cancelled.
     func run(forwarder: PrimaryForwarder, lanPort: LatestValue<UInt16>) async {
@@ -32,6 +30,7 @@ struct DataRunner: Sendable {
             group.addTask { await runPostgres() }
             var admin = ClusterAdmin(peers: context.peers, client: client, logger: context.logger)
             group.addTask { await keepRecords() }
+            group.addTask { await measureWear() }
             await context.repeatTask("members", state) { node throws(DataFailure) in
                 if let cluster = state.value.cluster { try await admin.step(in: cluster, node) }
             }
@@ -58,6 +57,14 @@ struct DataRunner: Sendable {
         }
     }
 
+    private func measureWear() async {
+        let sensor = DiskSensor(directory: DataHelper.folder)
+        repeat {
+            if let count = sensor.bytesWrittenToCard { state.update { $0.wear.add(count: count) } }
+        } while await sleepUnlessCancelled(WearMeter.interval)
+        state.update { $0.wear = WearMeter() }
+    }
+
     private func listen(_ forwarder: PrimaryForwarder, on host: String, port: UInt16) async {
         await context.repeatTask(host, state) { _ throws(DataFailure) in
             do { try await forwarder.listen(on: host, port: port) { state.update { $0.problems[host] = nil } } } catch {
@@ -77,6 +84,7 @@ struct DataRunner: Sendable {
                 plan: plan, node: own, addresses: EngineAddress.addresses(in: node), cluster: cluster,
                 credentials: credentials,
                 isFounded: node.records.value(String.self, at: DataPlan.foundedKey) == plan.generation,
+                needsPostgres: state.value.needsPostgres,
                 isEtcdUp: isEtcdFine ? true : await client.hasEtcd(at: .v4(0x7F00_0001)))
             try await engines.reconcile(inputs, engines: newest, client: client)
             state.update { $0.awaitsHandover = engines.awaitsHandover }
@@ -86,7 +94,7 @@ struct DataRunner: Sendable {
     /// Returns the node that the primary should move to; nil if it should stay here, or can't move.
     private func successor(in cluster: DataCluster, _ node: NodeSnapshot) async -> NodeID? {
         guard let successor = cluster.successor(among: node.othersInService) else { return nil }
-        if node.isDraining || isLeaving.value || state.value.awaitsHandover { return successor }
+        if node.isDraining || state.value.departure == .machine || state.value.awaitsHandover { return successor }
         // On a full card, PostgreSQL refuses new rows, but runs on.
         guard !DataHelper.hasRoom else { return nil }
         let roomy = await context.peers.dataSupport().filter(\.support.hasRoom).map(\.node)
@@ -98,7 +106,7 @@ struct DataRunner: Sendable {
         var admin = PostgresAdmin(plan: plan, node: own, client: client, records: context.node, logger: context.logger)
         await context.repeatTask("postgres", state, interval: .milliseconds(250)) { node throws(DataFailure) in
             let state = state.value
-            guard let cluster = state.cluster else { return }
+            guard let cluster = state.cluster, state.needsPostgres else { return }
             try await admin.repairReplica(
                 in: cluster, primary: state.primary.flatMap { EngineAddress.addresses(in: node)[$0] })
             guard state.primary == own else { return self.state.update { $0.isSwitchingOver = false } }
@@ -111,7 +119,7 @@ struct DataRunner: Sendable {
                 return context.events.record(
                     .app, "The primary of the databases has moved to \(node.name(of: successor)).", level: .info)
             }
-            try await admin.provide(DataHome(context).ownApps, in: cluster)
+            try await admin.provide(DataHome(context).databases(at: .here), in: cluster)
         }
     }
 }

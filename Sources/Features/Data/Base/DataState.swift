@@ -2,6 +2,9 @@ internal import Wire
 
 /// What this node knows about the data. The tasks of `DataJob` write it, and reports read it.
 struct DataState: Equatable, Sendable {
+    /// What is about to stop.
+    enum Departure { case daemon, machine }
+
     /// The plan in force. It outlasts its record, which a worker with an older version deletes.
     var plan: DataPlan?
     /// The latest answer of etcd; nil without a majority.
@@ -10,8 +13,11 @@ struct DataState: Equatable, Sendable {
     var lastCluster: DataCluster?
     /// The node whose PostgreSQL takes writes, as far as this node can reach it.
     var primary: NodeID?
-    /// When this node last had no primary, or started to look for one.
+    /// Whether an app has a database. Otherwise only etcd runs.
+    var needsPostgres = false
+    /// Since when this node has had no primary, or without databases no majority.
     var searchingSince: Instant?
+    var hasEngines = false
     /// Whether this node has the engines and the room to keep a copy.
     var isReady = false
     /// The position of the last checkpoint, for each generation of which this node has PostgreSQL's data.
@@ -22,6 +28,35 @@ struct DataState: Equatable, Sendable {
     var isSwitchingOver = false
     /// Why this node can't do its part, by the task that has failed.
     var problems: [String: String] = [:]
+    var departure: Departure?
+    var folders: [String: FolderState] = [:]
+    /// The apps whose folder is being restored on this node.
+    var staging: Set<String> = []
+    /// The apps that had a volume on this node when their keeper last ended.
+    var volumes: [String] = []
+    var wear = WearMeter()
+
+    /// The other generations of which this node has PostgreSQL's data, oldest first.
+    var keptGenerations: [String] {
+        checkpoints.keys.filter { $0 != plan?.generation }.sorted { ($0.count, $0) < ($1.count, $1) }
+    }
+
+    /// Whether a node has a folder, the primary or the only vote, and one of `others` can take it. A change of the
+    /// primary counts, too.
+    func hasMovableRole(on node: NodeID, others: [NodeID], at now: Instant) -> Bool {
+        guard let cluster = lastCluster else { return false }
+        if folders.values.contains(where: \.isMovable) { return true }
+        if needsPostgres {
+            guard departure != .daemon else { return false }
+            guard let primary else { return searchingSince.map { $0.duration(to: now) < .seconds(15) } == true }
+            if primary == node {
+                return isSwitchingOver || others.contains { cluster.servers[$0]?.isStreaming == true }
+            }
+        }
+        let placement = cluster.placement
+        guard placement.copies.count == 2, placement.voters.contains(node) else { return false }
+        return placement.anchor.map(others.contains) == true || folders.values.contains { $0.role == .moving }
+    }
 
     /// Takes a plan from the record or from the disk, unless it is an earlier generation of the current one.
     mutating func adopt(_ other: DataPlan?) {

@@ -1,38 +1,14 @@
 internal import ControlAPI
-internal import FoundationEssentials
 internal import Outside
 internal import Wire
 
 /// Calls the JSON APIs of etcd and Patroni on any node, with a generation's client certificate.
 struct EngineClient: Sendable {
-    private struct Range: Decodable {
-        struct Pair: Decodable {
-            let key: Data
-            let value: Data?
-        }
-
-        let kvs: [Pair]?
-    }
-
-    private struct MemberList: Decodable {
-        struct Member: Decodable {
-            let id: String
-            let name: String?
-            let peerURLs: [String]
-            let isLearner: Bool?
-
-            enum CodingKeys: String, CodingKey {
-                case name, peerURLs, isLearner
-                case id = "ID"
-            }
-        }
-
-        let members: [Member]
-    }
-
+    let plan: DataPlan
     private let http: OutsideHTTPClient
 
-    init(_ credentials: DataCredentials) {
+    init(_ plan: DataPlan, _ credentials: DataCredentials) {
+        self.plan = plan
         http = OutsideHTTPClient(
             identity: .init(
                 authority: credentials.authority, certificate: credentials.certificate, key: credentials.key))
@@ -40,16 +16,10 @@ struct EngineClient: Sendable {
 
     /// Reads all keys and members. Both reads are linearizable, so they fail without a majority.
     func read(at ip: IPAddress) async throws(DataFailure) -> DataCluster {
-        let range = try await etcd("kv/range", ["key": Self.base64("/"), "range_end": Self.base64("0")], at: ip)
-        let list = try await etcd("cluster/member/list", ["linearizable": true], at: ip)
-        guard let pairs = (try? JSONCoding.decode(Range.self, from: range)).map({ $0.kvs ?? [] }),
-            let members = try? JSONCoding.decode(MemberList.self, from: list).members
-        else { throw DataFailure("etcd's answer can't be read.") }
-        let keys = pairs.map {
-            (String(decoding: $0.key, as: UTF8.self), String(decoding: $0.value ?? Data(), as: UTF8.self))
-        }
+        let pairs = try await range("", at: ip).kvs ?? []
+        let members = try await etcd("cluster/member/list", ["linearizable": true], at: ip).members ?? []
         return DataCluster(
-            keys: Dictionary(keys) { first, _ in first },
+            keys: Dictionary(pairs.map { ($0.name, $0.text) }) { first, _ in first },
             members: members.compactMap { member in
                 member.peerURLs.first.flatMap(EngineAddress.node(in:)).map {
                     Placement.Member(
@@ -58,8 +28,13 @@ struct EngineClient: Sendable {
             }, endpoint: ip)
     }
 
+    /// Reads the keys below a path.
+    func range(_ path: String, at ip: IPAddress) async throws(DataFailure) -> EtcdResponse {
+        try await etcd("kv/range", ["key": .base64(path + "/"), "range_end": .base64(path + "0")], at: ip)
+    }
+
     func put(_ value: String, at key: String, in cluster: DataCluster) async throws(DataFailure) {
-        try await etcd("kv/put", ["key": Self.base64(key), "value": Self.base64(value)], at: cluster.endpoint)
+        try await etcd("kv/put", ["key": .base64(key), "value": .base64(value)], at: cluster.endpoint)
     }
 
     func execute(_ step: Placement.Step, in cluster: DataCluster) async throws(DataFailure) {
@@ -91,9 +66,13 @@ struct EngineClient: Sendable {
     }
 
     @discardableResult
-    private func etcd(_ path: String, _ body: ConfigValue, at ip: IPAddress) async throws(DataFailure) -> [UInt8] {
-        try await send(
+    func etcd(_ path: String, _ body: ConfigValue, at ip: IPAddress) async throws(DataFailure) -> EtcdResponse {
+        let bytes = try await send(
             "v3/\(path)", body, to: SocketAddress(ip: ip, port: EngineAddress.etcdPort), timeout: .seconds(2))
+        guard let response = try? JSONCoding.decode(EtcdResponse.self, from: bytes) else {
+            throw DataFailure("etcd's answer can't be read.")
+        }
+        return response
     }
 
     @discardableResult
@@ -110,6 +89,4 @@ struct EngineClient: Sendable {
         guard response.status == 200 else { throw DataFailure("\(path): \(RemoteText.sanitized(response.text))") }
         return response.body
     }
-
-    private static func base64(_ text: String) -> ConfigValue { .text(Data(text.utf8).base64EncodedString()) }
 }

@@ -20,7 +20,7 @@ struct DatabaseCommand: ParsableCommand {
             """,
         subcommands: [
             List.self, DatabaseShell.self, DatabaseDump.self, DatabaseImport.self, URL.self, Delete.self, Engines.self,
-            Force.self,
+            Force.self, Kept.self,
         ],
         defaultSubcommand: List.self)
 
@@ -38,7 +38,7 @@ struct DatabaseCommand: ParsableCommand {
         @OptionGroup var options: SettingsOptions
 
         func run() throws {
-            guard let status = try options.daemon.client.requireStatus()[.data] else {
+            guard let status = try options.daemon.client.requireStatus()[.data], !status.databases.isEmpty else {
                 return try options.print(
                     DataStatus(), text: "No app has a database. Add database = \"postgres\" to one.\n", failure: nil)
             }
@@ -91,9 +91,9 @@ struct DatabaseCommand: ParsableCommand {
 
     struct Engines: ParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "engines", abstract: "Give all nodes the programs that run the databases.",
+            commandName: "engines", abstract: "Give all nodes the programs that keep the databases and folders.",
             discussion: """
-                The file has etcd, Patroni and PostgreSQL for one processor. It must be signed like an update. If the databases \
+                The file has etcd, Patroni, PostgreSQL and btrfs-progs for one processor. It must be signed like an update. If the databases \
                 run already, the nodes change to it one after the other.
 
                 EXAMPLES
@@ -126,7 +126,7 @@ struct DatabaseCommand: ParsableCommand {
     struct Force: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "force",
-            abstract: "Carry on with the databases, although the other nodes with a copy are gone.",
+            abstract: "Carry on with the databases and folders, although the other nodes with a copy are gone.",
             discussion: """
                 One node becomes the primary with what it has. Changes that only the others had are lost. Those nodes must be \
                 off: if one still runs, there are two databases. When one is back, it keeps its old data, and gets a new copy.
@@ -157,8 +157,27 @@ struct DatabaseCommand: ParsableCommand {
         }
     }
 
+    struct Kept: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "kept", abstract: "Write the earlier databases that a node keeps as a tar to standard output.",
+            discussion: """
+                A node keeps its data when another one is forced to carry on without it. The tar has PostgreSQL's data \
+                directory, which a PostgreSQL of the same major version can open.
+
+                EXAMPLES
+                  sudo bramble database kept pi-oak > kept.tar
+                """)
+
+        @Argument(help: "The node's name or ID.")
+        var node: String
+
+        @OptionGroup var daemon: DaemonOptions
+
+        func run() throws { try DataDownload(download: .databases(node: node)).print(from: daemon) }
+    }
+
     /// Unlike most questions, these must not count as answered in a script.
-    private static func confirm(_ warning: String, _ question: String) throws {
+    static func confirm(_ warning: String, _ question: String) throws {
         guard ConfirmationPrompt.isInteractive else {
             throw Output.report(ValidationError("\(warning) To go on, add --yes."))
         }

@@ -20,6 +20,7 @@ struct LocalEngines {
         let credentials: DataCredentials
         /// Whether the records say that an etcd of this generation has run.
         let isFounded: Bool
+        let needsPostgres: Bool
         /// Whether this node's etcd answers.
         let isEtcdUp: Bool
     }
@@ -62,6 +63,7 @@ struct LocalEngines {
             return nil
         }
         guard let engines = try await install(major: major) else { return nil }
+        state.update { $0.hasEngines = true }
         if !state.value.isReady, status.running.isEmpty,
             plan.map({ status.hasData(of: .postgres, in: $0.generation) }) != true
         {
@@ -75,12 +77,12 @@ struct LocalEngines {
     private func requireResources() throws(DataFailure) {
         if let free = Directory.freeBytes(in: DataHelper.folder), free < Self.minSpace {
             throw DataFailure(
-                "A copy of the databases needs \(HumanFormat.size(Self.minSpace)), but only \(HumanFormat.size(free)) is free. Free some space."
+                "A copy of the apps' data needs \(HumanFormat.size(Self.minSpace)), but only \(HumanFormat.size(free)) is free. Free some space."
             )
         }
         if let free = SystemMemory.read()?.available, free < Self.minMemory {
             throw DataFailure(
-                "A copy of the databases needs \(HumanFormat.size(Self.minMemory)) of memory, but only \(HumanFormat.size(free)) is free. Stop an app, or lower its memory."
+                "A copy of the apps' data needs \(HumanFormat.size(Self.minMemory)) of memory, but only \(HumanFormat.size(free)) is free. Stop an app, or lower its memory."
             )
         }
     }
@@ -135,8 +137,12 @@ struct LocalEngines {
         try await write(inputs.credentials.key, to: "key.pem")
 
         status = try await currentStatus()
-        let turn = UpgradeTurn(of: inputs.node, to: newest.release.short, in: inputs.cluster)
-        let earlier = status.running[.postgres].flatMap { ObjectID($0.suffix(64)) }.flatMap {
+        let tag = newest.release.short
+        let turn =
+            inputs.needsPostgres
+            ? UpgradeTurn(of: inputs.node, to: tag, in: inputs.cluster)
+            : UpgradeTurn(ofEtcdOn: inputs.node, to: tag, in: inputs.cluster)
+        let earlier = (status.running[.postgres] ?? status.running[.etcd]).flatMap { ObjectID($0.suffix(64)) }.flatMap {
             $0 == newest.file ? nil : $0
         }
         awaitsHandover = earlier != nil && turn == .afterHandover
@@ -146,7 +152,12 @@ struct LocalEngines {
         if inputs.cluster?.servers[inputs.node]?.state == "running", !status.hasData(of: .postgres, in: generation) {
             self.status = nil
         }
-        try await reconcilePostgres(inputs, file: file, tag: file == newest.file ? newest.release.short : "")
+        try await reconcilePostgres(inputs, file: file, tag: file == newest.file ? tag : "")
+        if earlier == nil, let cluster = inputs.cluster, cluster.endpoint == .v4(0x7F00_0001),
+            cluster.etcdEngines[inputs.node] != tag
+        {
+            try? await client.put(tag, at: DataCluster.enginesPrefix + "\(inputs.node)", in: cluster)
+        }
     }
 
     private mutating func reconcileEtcd(_ inputs: Inputs, file: ObjectID, client: EngineClient)
@@ -179,9 +190,10 @@ struct LocalEngines {
     }
 
     private mutating func reconcilePostgres(_ inputs: Inputs, file: ObjectID, tag: String) async throws(DataFailure) {
+        let running = try await currentStatus().running[.postgres]
+        guard inputs.needsPostgres else { return running == nil ? () : try await change("stop", "postgres") }
         // Without a majority, Patroni knows best what is safe.
         guard let cluster = inputs.cluster, cluster.patroniConfig != nil else { return }
-        let running = try await currentStatus().running[.postgres]
         guard cluster.placement.copies.contains(inputs.node) || cluster.placement.primary == inputs.node else {
             return running == nil ? () : try await change("stop", "postgres")
         }

@@ -28,11 +28,25 @@ struct Placement: Equatable, Sendable {
     var copies: [NodeID] = []
     var members: [Member] = []
     var primary: NodeID?
+    /// The holders of the folders' leases, in the order of the apps' names.
+    var owners: [NodeID] = []
 
+    /// The node that should have the vote if there is only one.
+    var anchor: NodeID? { primary ?? owners.first }
     var voters: [NodeID] { members.filter { !$0.isLearner }.map(\.node) }
 
     /// Whether the loss of any node leaves a majority.
     var survivesAnyLoss: Bool { copies.count == Self.maxCopies && Set(voters) == Set(copies) }
+
+    /// Returns the nodes with a copy in the order in which they should own a folder. Three share the apps. Of two, the
+    /// voter gets all, because nothing runs without it.
+    func preferredOwners(of app: String) -> [NodeID] {
+        guard copies.count == Self.maxCopies else {
+            return copies.filter(voters.contains) + copies.filter { !voters.contains($0) }
+        }
+        let first = app.utf8.reduce(0) { $0 + Int($1) } % copies.count
+        return Array(copies.sorted()[first...] + copies.sorted()[..<first])
+    }
 
     /// Returns the next change; nil if none is due.
     /// - Parameters:
@@ -44,7 +58,7 @@ struct Placement: Equatable, Sendable {
         for spare in ready where !wanted.contains(spare) {
             if wanted.count < Self.maxCopies {
                 wanted.append(spare)
-            } else if primary != nil, let index = wanted.firstIndex(where: { overdue.contains($0) && $0 != primary }) {
+            } else if let anchor, let index = wanted.firstIndex(where: { overdue.contains($0) && $0 != anchor }) {
                 wanted[index] = spare
             }
         }
@@ -54,7 +68,7 @@ struct Placement: Equatable, Sendable {
         let remaining = voters.filter(copies.contains)
         // The vote only moves to a node that is there to take it.
         let candidates =
-            [primary].compactMap { $0 }.filter(ready.contains) + remaining.filter(ready.contains) + remaining + copies
+            [anchor].compactMap { $0 }.filter(ready.contains) + remaining.filter(ready.contains) + remaining + copies
         let desired = copies.count == Self.maxCopies ? copies : Array(candidates.filter(copies.contains).prefix(1))
         func isStale(_ member: Member) -> Bool {
             guard !member.isLearner else { return !desired.contains(member.node) || !ready.contains(member.node) }

@@ -6,6 +6,12 @@ enum UpgradeTurn: Equatable {
     /// It is this node's turn, but it has the primary.
     case afterHandover
 
+    /// The turn of a node that only runs etcd. Each says in etcd which engines it runs.
+    init(ofEtcdOn node: NodeID, to engines: String, in cluster: DataCluster?) {
+        let ahead = cluster?.placement.voters.filter { $0 < node }
+        self = ahead?.allSatisfy { cluster?.etcdEngines[$0] == engines } == true ? .now : .later
+    }
+
     /// - Parameter engines: The tag that a node's Patroni has once it runs the new engines.
     init(of node: NodeID, to engines: String, in cluster: DataCluster?) {
         guard let cluster, let primary = cluster.placement.primary else {

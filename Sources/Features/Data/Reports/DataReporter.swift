@@ -3,6 +3,7 @@ internal import ClusterState
 internal import ControlAPI
 internal import FeatureKit
 internal import HomeRecords
+internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
 internal import Settings
@@ -21,18 +22,24 @@ struct DataReporter {
     var status: DataStatus {
         var status = DataStatus()
         let sizes = state.lastCluster?.databases ?? [:]
-        status.databases = home.apps.map {
+        status.databases = home.apps.filter { $0.database != .none }.map {
             home.place(of: $0) == .elsewhere
                 ? .init(app: $0.name, home: $0.home) : .init(app: $0.name, bytes: sizes[$0.name])
         }
-        let used = home.ownApps + home.names(at: .open)
+        let used = home.databases(at: .here) + home.databases(at: .open)
         status.databases += node.records.databaseNames.filter { !used.contains($0) }.map {
             .init(app: $0, bytes: sizes[$0], unused: true)
         }
-        guard !home.ownApps.isEmpty else { return status }
-        if let cluster = state.lastCluster {
+        let elsewhere = home.apps(at: .elsewhere).filter { $0.folder != nil }.map {
+            FolderStatus(app: $0.name, home: $0.home)
+        }
+        let all = folders.map(\.status) + elsewhere + unusedFolders.map { FolderStatus(app: $0, unused: true) }
+        status.folders = all.isEmpty ? nil : all
+        guard !home.apps(at: .here).isEmpty else { return status }
+        if let cluster = state.lastCluster, state.needsPostgres {
             status.failover =
                 cluster.isStrict ? .automatic : cluster.placement.copies.count > 1 ? .manual : DataStatus.Failover.none
+            status.note = status.failover?.text
             status.copies = cluster.placement.copies.map(copy(on:)).sorted { $0.name < $1.name }
         }
         status.problem = problem
@@ -40,6 +47,29 @@ struct DataReporter {
         status.canForce = state.isStuck(at: now) ? true : nil
         return status
     }
+
+    private var folders: [FolderReporter] {
+        let placement = state.lastCluster?.placement
+        let failover = placement.map {
+            $0.survivesAnyLoss ? DataStatus.Failover.automatic : $0.copies.count > 1 ? .manual : .none
+        }
+        return home.apps.filter { home.usedFolders.contains($0.name) }.compactMap { app in
+            app.folder.map {
+                FolderReporter(
+                    app: app.name, settings: $0, state: state.folders[app.name] ?? FolderState(), node: node,
+                    failover: failover,
+                    outage: state.cluster == nil ? problem.map { ($0, isLasting) } : nil,
+                    time: WallClock.uncheckedMilliseconds / 1000)
+            }
+        }
+    }
+
+    private var unusedFolders: [String] {
+        Set(node.records.folderNames + state.volumes).subtracting(home.usedFolders).sorted()
+    }
+
+    /// Whether `problem` needs the owner.
+    private var isLasting: Bool { !hasEngines || plan == nil && !node.hasMajority || state.isStuck(at: now) }
 
     private func copy(on id: NodeID) -> DataStatus.Copy {
         let server = state.cluster?.servers[id]
@@ -56,17 +86,17 @@ struct DataReporter {
     }
 
     private var problem: String? {
-        guard state.primary == nil else { return nil }
+        guard state.needsPostgres ? state.primary == nil : state.cluster == nil else { return nil }
         guard hasEngines else {
-            return "The Pis lack the database engines. Drop the release's .engines file on the page Databases, or run "
+            return "The Pis lack the database engines. Drop the release's .engines file on the page Data, or run "
                 + "`sudo bramble database engines FILE`."
         }
         guard plan != nil else {
             return node.hasMajority
                 ? "The Pis get the database engines ready."
-                : "The first database needs more than half of the Pis. Switch the others on, or forget those that are gone for good."
+                : "The first start needs more than half of the Pis. Switch the others on, or forget those that are gone for good."
         }
-        guard state.isStuck(at: now) else { return "A primary is about to start or take over." }
+        guard state.isStuck(at: now) else { return "A Pi is about to start or take over." }
         return
             "Too few Pis with a copy are on, so none can tell whether it has the latest data. Switch the others on. If they are "
             + "gone, carry on without them: `sudo bramble database force`."
@@ -75,7 +105,7 @@ struct DataReporter {
     var conditions: [Condition] {
         var conditions: [Condition] = []
         let status = status
-        if let problem = status.problem, !hasEngines || plan == nil && !node.hasMajority || state.isStuck(at: now) {
+        if let problem = status.problem, state.needsPostgres, isLasting {
             conditions.append(Condition(.databaseDown, message: "\(problem) Sites and other apps aren't affected."))
         }
         let lacking = status.copies.filter { $0.state == .down || $0.state == .catchingUp }.map(\.name)
@@ -94,24 +124,34 @@ struct DataReporter {
             conditions.append(
                 node.condition(.databaseLocal, Set(state.problems.values).sorted().joined(separator: " ")))
         }
-        if let plan, case let kept = Set(state.checkpoints.keys).subtracting([plan.generation]), !kept.isEmpty,
-            plan.founder != "\(node.session.node)" || state.primary != nil
-        {
-            let folders = HumanFormat.list(kept.sorted().map { "\(DataHelper.folder)/\($0)" })
+        if let plan, !state.keptGenerations.isEmpty, plan.founder != "\(node.session.node)" || state.primary != nil {
+            let folders = HumanFormat.list(state.keptGenerations.map { "\(DataHelper.folder)/\($0)" })
             let message =
-                "Another Pi was forced to carry on without it. Its earlier data may have changes that the databases lack, and is kept in \(folders)."
+                "Another Pi was forced to carry on without it. Its earlier data may have changes that the databases lack, and is kept in \(folders). "
+                + "To download it: `sudo bramble database kept \(node.name(of: node.session.node)) > kept.tar`."
             conditions.append(node.condition(.databaseKept, message))
         }
         if case let unused = status.databases.filter({ $0.unused == true }).map({ TerminalText.escape($0.app) }),
             !unused.isEmpty
         {
-            let copying = home.ownApps.isEmpty ? ", and new Pis get no copy of it" : ""
+            let copying = !state.needsPostgres ? ", and new Pis get no copy of it" : ""
             let message =
                 "No app uses the database of \(HumanFormat.list(unused)). It is kept, but backups leave it out\(copying). To get at it, "
                 + "give an app of that name a database again."
             conditions.append(Condition(.databaseUnused, message: message))
         }
-        return conditions + home.apps.compactMap(homeless)
+        if !unusedFolders.isEmpty {
+            let message =
+                "The folder of \(HumanFormat.list(unusedFolders.map { TerminalText.escape($0) })) follows no app. It is kept, but backups leave it out, and new Pis get no copy. "
+                + "To get at it, let the data of an app with that name follow again. Or delete it: `sudo bramble folder delete APP`."
+            conditions.append(Condition(.folderUnused, message: message))
+        }
+        if let bytes = state.wear.excess {
+            let message =
+                "It writes about \(HumanFormat.size(bytes)) a day. That wears an ordinary SD card out. Use one that is made for constant writing, or an SSD."
+            conditions.append(node.condition(.cardWear, message))
+        }
+        return conditions + folders.flatMap(\.conditions) + home.apps.compactMap(homeless)
     }
 
     private func homeless(_ app: Configuration.App) -> Condition? {
@@ -133,10 +173,12 @@ extension Condition.Code {
         causes: [.nodeGone],
         recovery: "The databases have all their copies again")
     static let databaseLocal = Self(
-        "database_local", .risk, .databases, "The databases have a problem on %", of: .node, traits: .local)
+        "database_local", .risk, .databases, "The apps' data has a problem on %", of: .node, traits: .local)
     static let databaseKept = Self(
         "database_kept", .advice, .databases, "% keeps earlier databases", of: .node, traits: [.local, .notice])
     static let databaseUnused = Self("database_unused", .advice, .databases, "A database is no longer used")
+    static let cardWear = Self(
+        "card_wear", .advice, .databases, "% writes a lot to its card", of: .node, traits: [.local, .notice])
     static let databaseHome = Self(
         "database_home", .risk, .databases, "The data of the app % has no home", of: .app, delay: 10)
 }

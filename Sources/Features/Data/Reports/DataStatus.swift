@@ -52,6 +52,10 @@ struct DataStatus: Codable, Hashable, Sendable {
     var failover: Failover?
     var copies: [Copy] = []
     var databases: [Database] = []
+    /// Nil if no folder follows an app.
+    var folders: [FolderStatus]?
+    /// The text for `failover`.
+    var note: String?
     /// Why no database takes writes, and what to do.
     var problem: String?
     /// True if the cluster lacks the engines.
@@ -60,13 +64,13 @@ struct DataStatus: Codable, Hashable, Sendable {
     var canForce: Bool?
 
     enum CodingKeys: String, CodingKey {
-        case failover, copies, databases, problem
+        case failover, copies, databases, folders, note, problem
         case needsEngines = "needs_engines"
         case canForce = "can_force"
     }
 }
 
 extension StatusField<DataStatus> {
-    /// Nil if no app has a database.
+    /// Nil if no app has a database or a folder that follows.
     static let data = Self("data")
 }

@@ -19,7 +19,7 @@ struct DataTable {
                 ?? StyledText("none", .warning)
             table.add([StyledText(name), StyledText(database.bytes.map(HumanFormat.size) ?? "-"), place])
         }
-        return table.lines(width: terminal.width, useColour: terminal.hasColour)
+        return status.databases.isEmpty ? [] : table.lines(width: terminal.width, useColour: terminal.hasColour)
     }
 
     /// That table, the copies, and what happens in a failure. Every line ends with a newline.
@@ -35,7 +35,7 @@ struct DataTable {
         }
         let copies =
             status.copies.isEmpty ? [] : [""] + table.lines(width: terminal.width, useColour: terminal.hasColour)
-        let note = (status.problem ?? status.failover?.text).map {
+        let note = (status.problem ?? status.note).map {
             [""] + LineWrap.lines(of: TerminalText.escape($0), width: terminal.width, indent: 0)
         }
         return (lines + copies + (note ?? [])).map { $0 + "\n" }.joined()

@@ -3,10 +3,11 @@
 /** @type {import("../../advice-rules.js").Advice} */
 export const advice = {
   places: {
-    databases: ["#/databases", "the Databases page"],
+    databases: ["#/databases", "the Data page"],
   },
   rules: [
     ["database force", "databases", "Take over"],
     ["database", "databases"],
+    ["folder", "databases"],
   ],
 };

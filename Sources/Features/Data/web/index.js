@@ -1,12 +1,14 @@
-// What the databases add to the dashboard.
+// What the databases and folders add to the dashboard.
 import { register } from "../../extensions.js";
 import { advice } from "./advice-rules.js";
+import { appCards } from "./folder.js";
 import { show } from "./page.js";
 
 register({
   order: 95,
   advice,
-  page: { name: "databases", title: "Databases", icon: "archive", show },
+  appCards,
+  page: { name: "databases", title: "Data", icon: "archive", show },
   sections: {
     database: {
       title: "Databases",

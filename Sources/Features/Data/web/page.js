@@ -1,14 +1,16 @@
-// The apps' databases: their sizes, the Pis that have a copy, and what happens if one fails.
+// The apps' databases and folders: their sizes, the Pis that have a copy, and what happens if one fails.
 import { api } from "../../api.js";
 import { href } from "../../router.js";
 import { session } from "../../session.js";
 import { latest, subscribe } from "../../stream.js";
 import { badge, button, card, confirmDialog, emptyState, format, h, loadingState, notice, pageHeader, table, toast, update } from "../../ui/index.js";
 import { enginesBox } from "./engines.js";
+import { remove } from "./folder.js";
 
 /** @typedef {{node: string, name: string, state: keyof typeof states, lag?: number}} Copy */
+/** @typedef {import("./folder.js").Folder} Folder */
 /** @typedef {{app: string, bytes?: number, home?: string, unused?: boolean}} Database */
-/** @typedef {{failover?: keyof typeof failovers, copies: Copy[], databases: Database[], problem?: string, needs_engines?: boolean, can_force?: boolean}} Data */
+/** @typedef {{note?: string, copies: Copy[], databases: Database[], folders?: Folder[], problem?: string, needs_engines?: boolean, can_force?: boolean}} Data */
 
 const states = /** @type {const} */ ({
   primary: ["Primary", "good"],
@@ -17,16 +19,10 @@ const states = /** @type {const} */ ({
   down: ["Down", "bad"],
 });
 
-const failovers = {
-  automatic: "Three Pis have a copy. If one fails, another takes over by itself, and no confirmed change is lost.",
-  manual: "A second Pi has a copy. If the primary fails, you can take over here. With three Pis, that is automatic.",
-  none: "One Pi has the only copy. With three Pis, the data survives the loss of any of them.",
-};
-
 const takeOver = () =>
   confirmDialog({
     title: "Are the other Pis off?",
-    text: "One Pi carries on with its copy. Changes that only the others had are lost. If one of them still runs, there will be two databases.",
+    text: "One Pi carries on with its copy. Changes that only the others had are lost. If one of them still runs, the data will exist twice.",
     confirm: "They're off, take over",
     danger: true,
     action: () => api.post("/api/database/force").then(() => toast("A Pi takes over with its copy.", "accent")),
@@ -51,13 +47,33 @@ const databaseCard = ({ databases }) =>
     }),
   );
 
+/** @param {Folder} folder */
+const owner = ({ home, unused, copies }) => (home ? `In the home ${home}` : unused ? "No app uses it" : (copies.find(({ state }) => state === "owner")?.name ?? "No Pi"));
+
+/** @param {Folder[]} folders */
+const folderCard = (folders) =>
+  card(
+    { title: "Folders that follow", key: "folders" },
+    table({
+      label: "Folders",
+      rows: folders,
+      key: ({ app, unused }) => `${app} ${unused}`,
+      columns: [
+        { title: "App", cell: ({ app, unused }) => (unused ? app : h("a", { href: href("apps", app) }, app)) },
+        { title: "Runs on", cell: owner },
+        { title: "Size", cell: ({ bytes }) => (bytes === undefined ? "–" : format.bytes(bytes)) },
+        { title: "", cell: ({ app, unused }) => unused && session.isAdmin && button("Delete", { small: true, onclick: () => remove(app) }) },
+      ],
+    }),
+  );
+
 /** @param {Data} data */
-const copyCard = ({ failover, copies, problem, can_force: canForce }) =>
+const copyCard = ({ note, copies, problem, can_force: canForce }) =>
   card(
     {
       title: "Copies",
       key: "copies",
-      text: failover && failovers[failover],
+      text: note,
       actions: canForce && session.isAdmin && button("Take over", { kind: "primary", icon: "swap", onclick: takeOver }),
     },
     // A lasting problem is a condition, which the frame shows.
@@ -83,14 +99,15 @@ export function show({ root, signal }) {
     const status = latest("status");
     /** @type {Data | undefined} */
     const data = status?.data;
-    const text = "Edit an app, and choose PostgreSQL as its database. Up to three Pis then keep a copy of its data.";
+    const text = "Edit an app, and choose PostgreSQL as its database, or let its folder follow it. Up to three Pis then keep a copy of its data.";
     update(
       root,
-      pageHeader("Databases", { text: "PostgreSQL for your apps." }),
+      pageHeader("Data", { text: "Databases and folders that survive the loss of a Pi." }),
       !status && loadingState(),
-      status && !data && card({ key: "none" }, emptyState({ icon: "archive", title: "No app has a database", text, actions: button("Show the apps", { href: href("apps") }) })),
-      data && !data.needs_engines && (data.problem || data.failover) && copyCard(data),
-      data && databaseCard(data),
+      status && !data && card({ key: "none" }, emptyState({ icon: "archive", title: "No app has such data", text, actions: button("Show the apps", { href: href("apps") }) })),
+      data && !data.needs_engines && (data.problem || data.note) && copyCard(data),
+      data && data.databases.length > 0 && databaseCard(data),
+      data?.folders && folderCard(data.folders),
       data && session.isAdmin && engines(!!data.needs_engines),
     );
   }

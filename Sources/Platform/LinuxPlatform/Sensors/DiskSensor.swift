@@ -35,6 +35,14 @@ public struct DiskSensor: Sendable {
         device = target == link ? nil : target.split(separator: "/").last.map(String.init)
     }
 
+    /// The bytes that the partition has been written since the boot; nil unless it is on an SD card or eMMC.
+    public var bytesWrittenToCard: UInt64? {
+        guard let device, device.hasPrefix("mmcblk") else { return nil }
+        let sectors = PseudoFile.firstLine(of: "/sys/class/block/\(device)/stat")?.split(separator: " ").dropFirst(6)
+            .first
+        return sectors.flatMap { UInt64($0) }.map { $0 &* 512 }
+    }
+
     /// Returns the current state; nil if it can't be read.
     public func read() -> DiskReading? {
         var status = statvfs()

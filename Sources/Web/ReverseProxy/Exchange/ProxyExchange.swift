@@ -67,7 +67,8 @@ package final class ProxyExchange: UpstreamConnectionDelegate {
         case .upstream(let upstream): send(to: upstream)
         case .allBusy: enqueueForAnyUpstream()
         case .unavailable where tried.readmitSlow(): start()
-        case .unavailable where app.isUpdating && failedAttempts == 0: enqueueForAnyUpstream()
+        case .unavailable where (app.isUpdating || app.balancer.expectsUpstream) && failedAttempts == 0:
+            enqueueForAnyUpstream()
         case .unavailable: fail(failedAttempts > 0 ? .connectionBroken : .noHealthyUpstream)
         }
     }

@@ -98,7 +98,7 @@ public final class AppRegistry: Sendable {
     /// Records a health check of a local upstream that ran from `start` until `now`.
     public func recordHealthCheck(_ report: UpstreamReport, since start: Instant, at now: Instant) {
         update { $0.balancers[report.app]?.record(report, of: localNode, at: now) }
-        guard let meter = localMeter(of: report.app) else { return }
+        guard report.problem != .standby, let meter = localMeter(of: report.app) else { return }
         meter.add(.checks)
         meter.add(.checkTime, TimeAmount(start.duration(to: now)))
         if report.problem != nil { meter.add(.failedChecks) }

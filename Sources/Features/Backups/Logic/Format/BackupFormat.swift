@@ -38,7 +38,8 @@ public enum BackupFormat {
 
     /// Returns the folder with the parts of a state folder's tar, or of a database's dump.
     static func folder(of state: BackupIndex.AppState) -> String {
-        state.isDatabase
+        if state.isFolder { return "folders/\(state.app)/" }
+        return state.isDatabase
             ? "databases/\(state.app)/"
             : "state/\(state.app)/\(isPlainName(state.node) ? state.node : "node")-\(state.nodeID.prefix(8))/"
     }

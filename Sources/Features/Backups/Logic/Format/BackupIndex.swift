@@ -58,7 +58,7 @@ public struct BackupIndex: Codable, Hashable, Sendable {
         public var hostName: HostName? { host.flatMap { HostName($0) } }
     }
 
-    /// One app's state folder on one node, or its database.
+    /// One app's state folder on one node, its folder that follows it, or its database.
     public struct AppState: Codable, Hashable, Sendable {
         /// The app's name.
         public var app: String
@@ -76,13 +76,21 @@ public struct BackupIndex: Codable, Hashable, Sendable {
 
         /// Creates the entry of an app's database, which belongs to no node.
         public init(databaseOf app: String, bytes: UInt64) {
-            self.init(app: app, node: "", nodeID: Self.noNode, bytes: bytes)
+            self.init(app: app, node: "", nodeID: Self.databaseID, bytes: bytes)
+        }
+
+        /// Creates the entry of a folder that follows its app.
+        public init(folderOf app: String, bytes: UInt64) {
+            self.init(app: app, node: "", nodeID: Self.folderID, bytes: bytes)
         }
 
         /// Whether this is a database, whose content is a dump and not a tar.
-        public var isDatabase: Bool { nodeID == Self.noNode.description }
+        public var isDatabase: Bool { nodeID == Self.databaseID.description }
+        /// Whether this is a folder that follows its app.
+        public var isFolder: Bool { nodeID == Self.folderID.description }
 
-        private static let noNode = NodeID(high: 0, low: 0)
+        private static let databaseID = NodeID(high: 0, low: 0)
+        private static let folderID = NodeID(high: 0, low: 1)
 
         enum CodingKeys: String, CodingKey {
             case app, node, bytes
@@ -112,6 +120,8 @@ public struct BackupIndex: Codable, Hashable, Sendable {
     public var states: [AppState] = []
     /// The databases; nil for none. They have a field of their own, so that older versions skip them.
     public var databases: [AppState]?
+    /// The same for the folders that follow their apps.
+    public var folders: [AppState]?
     /// The apps whose settings leave their state out.
     public var optedOut: [String] = []
     /// What was known to be missing at the start, a sentence for each. ``BackupSummary/missing`` has later failures too.
@@ -123,7 +133,7 @@ public struct BackupIndex: Codable, Hashable, Sendable {
     }
 
     enum CodingKeys: String, CodingKey {
-        case format, version, time, program, node, nodes, sites, objects, states, databases, missing
+        case format, version, time, program, node, nodes, sites, objects, states, databases, folders, missing
         case storeBytes = "store_bytes"
         case optedOut = "opted_out"
     }
@@ -131,8 +141,8 @@ public struct BackupIndex: Codable, Hashable, Sendable {
     /// The IDs of all releases.
     public var releaseIDs: Set<ReleaseID> { Set(sites.flatMap(\.releases).compactMap(\.releaseID)) }
 
-    /// The state folders, and then the databases.
-    var allStates: [AppState] { states + (databases ?? []) }
+    /// The state folders, the databases, and then the folders that follow.
+    var allStates: [AppState] { states + (databases ?? []) + (folders ?? []) }
 
     /// Throws if a name is invalid or a limit is exceeded.
     func validate() throws(BackupError) {

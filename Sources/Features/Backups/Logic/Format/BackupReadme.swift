@@ -15,6 +15,7 @@ enum BackupReadme {
                           If end.json in that folder names a problem, the copy is incomplete.
         databases/APP/    each app's database, as a dump in parts. To read one with PostgreSQL's pg_restore:
                               cat databases/APP/*.part | pg_restore --no-owner --file=-
+        folders/APP/      each folder that follows its app, as a tar in parts
         settings.toml     the settings, without secrets
         cluster.json      the settings with their secrets, and tokens, passwords and certificates
         index.json        what the backup has, and what is missing from it

@@ -33,8 +33,8 @@ public struct BackupSummary: Hashable, Sendable {
         index.missing
             + index.allStates.compactMap { state in
                 stateEnds[state]?.problem.map {
-                    state.isDatabase
-                        ? "The database of the app \(state.app) is missing: \($0)."
+                    state.isDatabase || state.isFolder
+                        ? "The \(state.isFolder ? "folder" : "database") of the app \(state.app) is missing: \($0)."
                         : "The state of the app \(state.app) on \(state.node) is missing: \($0)."
                 }
             }

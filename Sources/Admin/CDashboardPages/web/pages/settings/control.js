@@ -17,6 +17,8 @@ const choiceLabels = {
   nearest: "The one that got the request",
   "round-robin": "Each in turn",
   none: "None",
+  local: "Each Pi has its own",
+  follow: "It follows the app",
   postgres: "PostgreSQL",
   sticky: "The same one for each visitor",
 };

@@ -1,0 +1,27 @@
+internal import FeatureKit
+internal import Wire
+
+/// What the feature's jobs share on one node.
+struct DataServices: Sendable {
+    let context: any FeatureContext
+    let state: LatestValue<DataState>
+    /// The client of the generation that runs, if one does.
+    let client = LockedOptional<EngineClient>()
+    let streams: DataStream
+
+    init(_ context: any FeatureContext) {
+        var initial = DataState()
+        initial.volumes = FolderVolume.stored
+        for app in FolderVolume.followers {
+            initial.folders[app] = FolderState(role: FolderVolume(app: app).isOpen ? .owner(since: .zero) : .standby)
+        }
+        (self.context, state) = (context, LatestValue(initial))
+        streams = DataStream(context, state: state)
+    }
+
+    /// Nil until an etcd has answered.
+    func leases(of app: String) -> FolderLeases? {
+        guard let client = client.value, let cluster = state.value.lastCluster else { return nil }
+        return FolderLeases(app: app, client: client, endpoint: cluster.endpoint)
+    }
+}

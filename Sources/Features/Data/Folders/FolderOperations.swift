@@ -1,0 +1,194 @@
+internal import ClusterState
+internal import ControlAPI
+internal import FeatureKit
+internal import Membership
+internal import NodeCore
+internal import Settings
+internal import Wire
+
+/// Asks a node what it has of an app's folder.
+struct GetFolderCopy: ControlOperation {
+    typealias Output = FolderCopy
+
+    static let signature = Signature.flat("folder-copy", output: ["copy"])
+
+    var app: String
+
+    var permissions: [Permission] { [.peers] }
+}
+
+/// Says which node's folder counts, while no node can tell by itself.
+struct ChooseFolder: ControlOperation {
+    typealias Output = ControlReply
+
+    static let signature = Signature.flat("choose-folder")
+    static let endpoints: [Endpoint<Output>] = [
+        .action(.post, "/api/folders/{app}/choose/{node}", "Has an app go on with what this node has of its folder.")
+    ]
+
+    var app: String
+    var node: String
+
+    var permissions: [Permission] { [.data] }
+}
+
+/// Replaces an app's folder with one of its versions, and keeps what it had.
+struct RestoreFolder: ControlOperation {
+    typealias Output = ControlReply
+
+    static let signature = Signature.flat("restore-folder")
+    static let timeout = DataStream.replaceTimeout
+    static let endpoints: [Endpoint<Output>] = [
+        .action(.post, "/api/folders/{app}/versions/{id}/restore", "Has an app go back to this version of its folder.")
+    ]
+
+    var app: String
+    var id: String
+
+    var permissions: [Permission] { [.data] }
+}
+
+/// Deletes a version that a node keeps, or without `id` all copies of a folder that no app uses.
+struct DeleteFolder: ControlOperation {
+    typealias Output = ControlReply
+
+    static let signature = Signature.flat("delete-folder")
+    static let timeout = Duration.seconds(130)
+    static let endpoints: [Endpoint<Output>] = [
+        .action(.delete, "/api/folders/{app}", "Deletes all copies of a folder that no longer follows an app."),
+        .action(.delete, "/api/folders/{app}/versions/{id}", "Deletes a version of a folder that a node keeps."),
+    ]
+
+    var app: String
+    var id: String?
+    /// True if the request must not be passed on. Nodes set this when they ask each other.
+    var local: Bool?
+
+    var permissions: [Permission] { [.data] + (local == true ? [.peers] : []) }
+}
+
+/// Executes the operations on folders.
+struct FolderOperations: Sendable {
+    let services: DataServices
+
+    private var context: any FeatureContext { services.context }
+    private var state: LatestValue<DataState> { services.state }
+
+    var handlers: [OperationHandler] {
+        [
+            OperationHandler(GetFolderCopy.self) {
+                guard let copy = state.value.folders[$0.app]?.own else { throw Refusal("this node hasn't looked yet") }
+                return copy
+            },
+            OperationHandler(ChooseFolder.self) { try await choose($0) },
+            OperationHandler(RestoreFolder.self) { try await restore($0) },
+            OperationHandler(DeleteFolder.self) { try await delete($0) },
+        ]
+    }
+
+    private func view(of app: String) throws(Refusal) -> FolderView {
+        guard let view = state.value.folders[app]?.view else {
+            throw Refusal("no folder follows an app of this name here. `bramble folder list` shows them")
+        }
+        return view
+    }
+
+    /// Returns a version of an app's folder; without an ID, the latest.
+    func version(_ id: String?, of app: String) throws(Refusal) -> FolderVersion {
+        let view = try view(of: app)
+        guard let version = id == nil ? view.current : view.versions.first(where: { $0.id == id }) else {
+            throw Refusal("no Pi that is on has this version. `bramble folder list \(app)` shows them")
+        }
+        return version
+    }
+
+    private func choose(_ request: ChooseFolder) async throws -> ControlReply {
+        let (view, members) = (try view(of: request.app), context.node.view.node?.members ?? [])
+        guard let id = NodeID(try NodeLookup.find(request.node, among: members.map(NodeLookup.Candidate.init))),
+            view.copies[id] != nil
+        else { throw Refusal("that Pi doesn't answer. Nothing was changed") }
+        guard let leases = services.leases(of: request.app), let keys = try? await leases.read() else {
+            throw Refusal("too few Pis are on. `bramble folder list` says what to do. Nothing was changed")
+        }
+        var record = keys.record
+        record.choice = "\(id)"
+        guard keys.lease == nil,
+            [.ambiguous, .outdated, .impossible].contains(state.value.folders[request.app]?.election),
+            try await leases.write(record, after: keys)
+        else {
+            throw Refusal(
+                "the app has its folder already. `bramble folder restore` gives it another version. Nothing was changed"
+            )
+        }
+        state.update { $0.folders[request.app]?.changes += 1 }
+        return .success(
+            "\(request.app) goes on with the folder on \(context.node.view.node?.name(of: id) ?? ""). The others are kept"
+        )
+    }
+
+    private func restore(_ request: RestoreFolder) async throws(Refusal) -> ControlReply {
+        let (app, version) = (request.app, try version(request.id, of: request.app))
+        guard let owner = try view(of: app).keys?.lease?.node else {
+            throw Refusal("no Pi runs \(app) now. `bramble folder list` says why. Nothing was changed")
+        }
+        if let problem = await services.streams.replace(
+            app, on: owner, with: .tar(app, version.name), from: version.node)
+        {
+            throw Refusal("the folder of \(app) isn't restored: \(problem)")
+        }
+        context.events.record(.app, "The folder of \(app) has gone back to version \(version.id).", level: .info)
+        return .success("\(app) starts again with version \(version.id) of its folder. What it had before is kept")
+    }
+
+    private func delete(_ request: DeleteFolder) async throws -> ControlReply {
+        guard let app = try? Configuration.App.parseName(.string(request.app)) else {
+            throw Refusal("that is no app's name")
+        }
+        guard let id = request.id else { return try await deleteAll(of: app, isLocal: request.local == true) }
+        let version = try version(id, of: app)
+        if case .snapshot = version.name {
+            throw Refusal("that is a snapshot, which expires by itself. Nothing was changed")
+        }
+        guard version.node == context.node.view.node?.session.node else {
+            guard request.local != true,
+                let reply = try? await context.peers.send(
+                    DeleteFolder(app: app, id: id, local: true), to: version.node, timeout: .seconds(125)
+                ).get()
+            else { throw Refusal("the Pi that keeps it doesn't answer") }
+            guard reply.ok else { throw Refusal(TerminalText.escape(reply.error ?? "")) }
+            return .success("Version \(version.id) of the folder of \(app) is deleted")
+        }
+        defer { state.update { $0.folders[app]?.changes += 1 } }
+        do throws(DataFailure) { try await FolderVolume(app: app).call("drop", version.name, "wait") } catch {
+            throw Refusal(error.reason)
+        }
+        return .success("Version \(version.id) of the folder of \(app) is deleted")
+    }
+
+    private func deleteAll(of app: String, isLocal: Bool) async throws -> ControlReply {
+        guard !DataHome(context).usedFolders.contains(app) else {
+            throw Refusal(
+                "the folder still follows \(app). Remove the app or its setting `data` first. Nothing was changed")
+        }
+        guard !isLocal else {
+            do throws(DataFailure) { try await FolderVolume(app: app).call("delete") } catch {
+                throw Refusal(error.reason)
+            }
+            state.update { $0.volumes.removeAll { $0 == app } }
+            return .success("deleted")
+        }
+        let names = context.node.records.folderNames
+        guard names.contains(app) || state.value.volumes.contains(app) else {
+            throw Refusal("no folder has this name. `bramble folder list` shows them")
+        }
+        let responses = await context.peers.broadcast(DeleteFolder(app: app, local: true), timeout: .seconds(125)) {
+            !$0.info.isForgotten
+        }
+        await context.node.setValue(names.filter { $0 != app }, at: DataPlan.foldersKey)
+        context.events.record(.app, "The folder of \(app) was deleted.", level: .info)
+        let others = responses.filter { $0.reply?.ok != true }.map { TerminalText.escape($0.member.info.name) }
+        return .success(
+            "The folder of \(app) is deleted"
+                + (others.isEmpty ? "" : ", but not on \(HumanFormat.list(others)). Run this again there later"))
+    }
+}

@@ -1,0 +1,32 @@
+package import Wire
+
+/// What this node does for an app whose folder follows it.
+package enum FolderRole: Equatable, Sendable {
+    /// It runs the app.
+    case owner(since: Instant)
+    /// It doesn't, but a node is about to. Requests should wait.
+    case moving
+    case standby
+
+    package var isOwner: Bool { if case .owner = self { true } else { false } }
+}
+
+/// What this node knows about one folder. Its `FolderKeeper` writes it.
+struct FolderState: Equatable, Sendable {
+    /// Nil until the app follows on this node. It may still run with the node's own state folder then.
+    var role: FolderRole?
+    /// What this node answers to the others; nil until it has looked.
+    var own: FolderCopy?
+    var view: FolderView?
+    /// Nil unless the lease is known to be free.
+    var election: FolderView.Election?
+    /// The lease that this node renews.
+    var lease: FolderKeys.Lease?
+    /// Counts the changes of the volume and the record that the keeper hasn't made itself.
+    var changes = 0
+    /// Whether a restore has stopped the app, or is about to.
+    var isReplacing = false
+
+    /// Whether this node has the lease, and another one can take over.
+    var isMovable: Bool { lease != nil && view?.candidates.isEmpty == false }
+}

@@ -1,0 +1,60 @@
+internal import Crypto
+internal import Wire
+
+/// One state of an app's folder on one node, which the owner can download or go back to.
+struct FolderVersion: Equatable, Sendable {
+    /// The helper's name for it.
+    enum Name: Codable, Hashable, Sendable, CustomStringConvertible {
+        /// What the app has now.
+        case live
+        case snapshot(SnapshotID)
+        case kept(SnapshotID)
+        /// The node's own state folder, from before the app followed.
+        case local
+
+        var description: String {
+            switch self {
+            case .live: "live"
+            case .snapshot(let id): "\(id)"
+            case .kept(let id): "kept-\(id)"
+            case .local: "local"
+            }
+        }
+    }
+
+    let node: NodeID
+    let name: Name
+
+    /// What people type: 8 hexadecimal digits.
+    var id: String { DataPlan.hexadecimal(SHA256.hash(data: Array("\(node) \(name)".utf8)).prefix(4)) }
+}
+
+extension FolderView {
+    /// The node whose snapshots are the folder's history: its owner, or else the one with the newest.
+    private var historian: NodeID? {
+        owner != nil
+            ? keys?.lease?.node : copies.compactMap { node, copy in copy.newest.map { ($0, node) } }.max(by: <)?.1
+    }
+
+    /// The snapshots, newest first, and then what the nodes keep.
+    var versions: [FolderVersion] {
+        let history = historian.map { node in
+            (copies[node]?.snapshots ?? []).map { FolderVersion(node: node, name: .snapshot($0)) }
+        }
+        return (history ?? []).reversed()
+            + copies.sorted { $0.key < $1.key }.flatMap { node, copy in
+                (copy.kept.sorted(by: >).map(FolderVersion.Name.kept) + (copy.hasLocal ? [.local] : [])).map {
+                    FolderVersion(node: node, name: $0)
+                }
+            }
+    }
+
+    /// The latest state of the folder that can be reached.
+    var current: FolderVersion? {
+        historian.flatMap { node in
+            (owner == nil ? copies[node]?.newest.map(FolderVersion.Name.snapshot) : .live).map {
+                FolderVersion(node: node, name: $0)
+            }
+        }
+    }
+}

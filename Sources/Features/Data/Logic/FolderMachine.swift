@@ -1,0 +1,174 @@
+internal import Wire
+
+/// Decides what one node does next for one folder. It does no I/O.
+///
+/// Only the holder of etcd's lease has a live folder, and `data/fence` stops the app before that lease can end. The
+/// other nodes pull its snapshots. A node that finds itself without the lease seals its live folder as a final
+/// snapshot. So an election only compares snapshots, and a planned move is an election in which a successor has the
+/// final one.
+struct FolderMachine {
+    enum Source: Equatable {
+        case snapshot(SnapshotID)
+        /// The node's own state folder.
+        case local
+        case empty
+    }
+
+    enum Step: Equatable {
+        /// Take the lease and write this record, unless the record has changed.
+        case acquire(FolderRecord)
+        /// Make the live folder.
+        case open(Epoch, Source)
+        /// Write this record, while the lease lasts.
+        case record(FolderRecord)
+        case start
+        /// Take a snapshot, unless nothing has changed since this one.
+        case snapshot(since: SnapshotID?)
+        /// Stop the app, and turn the live folder into a final snapshot.
+        case seal
+        case release
+        case fetch(SnapshotID, parent: SnapshotID?, from: NodeID)
+        /// Set a snapshot aside, unless it is equal to `base`.
+        case keep(SnapshotID, base: SnapshotID?)
+        case drop(SnapshotID, forRoom: Bool)
+    }
+
+    /// The time between snapshots.
+    var interval: Duration
+    /// The folder's size limit.
+    var maxBytes: UInt64
+
+    private var vacantSince: Instant?
+    private var lastSnapshot: Instant?
+    private var lastDrop: (snapshot: SnapshotID, at: Instant)?
+    /// The oldest snapshot that no other node has, and when this node first saw it.
+    private var unspread: (snapshot: SnapshotID, since: Instant)?
+    /// The snapshot that a successor needs before the app stops; nil inside until it is taken.
+    private var handover: SnapshotID??
+    private var sealedAt: Instant?
+
+    /// How long the other copies may lack a snapshot, and still take over by themselves.
+    static let maxLag = Duration.seconds(600)
+    /// How long an election waits for a node that is present.
+    static let patience = Duration.seconds(10)
+    /// How long the app may be stopped for a successor to fetch the final snapshot.
+    static let maxHandover = Duration.seconds(60)
+
+    init(interval: Duration, maxBytes: UInt64) { (self.interval, self.maxBytes) = (interval, maxBytes) }
+
+    /// The result of the election; nil while the lease is taken, or unknown.
+    func election(in view: FolderView, at now: Instant) -> FolderView.Election? {
+        guard view.keys != nil, view.keys?.lease == nil else { return nil }
+        return view.election(isPatient: (vacantSince ?? now).duration(to: now) < Self.patience)
+    }
+
+    /// Returns the next step; nil if none is due. The caller executes it, and calls again with a new view.
+    /// - Parameter time: The seconds since 1970.
+    mutating func nextStep(in view: FolderView, at now: Instant, time: UInt64) -> Step? {
+        vacantSince = view.keys != nil && view.keys?.lease == nil ? vacantSince ?? now : nil
+        guard let keys = view.keys, view.own.freeBytes != nil else { return nil }
+        let (own, epoch) = (view.own, keys.lease?.node == view.node ? keys.lease?.epoch : nil)
+        if let live = own.live, live != epoch || own.newest?.epoch == live && own.newest?.isFinal == true {
+            return .seal
+        }
+        if let epoch { return lead(epoch, keys.record, view, at: now) }
+        (lastSnapshot, unspread, handover, sealedAt) = (nil, nil, nil, nil)
+        guard election(in: view, at: now) == .node(view.node) else {
+            return setAside(in: view) ?? prune(view, at: now) ?? fetch(in: view)
+        }
+        var record = keys.record
+        if let base = own.newest, !base.isFinal || record.owner != nil && base.epoch.revision <= record.revision {
+            record.loss = .init(node: record.owner, base: base, time: time)
+        }
+        (record.owner, record.revision) = ("\(view.node)", keys.revision)
+        return .acquire(record)
+    }
+
+    private mutating func lead(_ epoch: Epoch, _ record: FolderRecord, _ view: FolderView, at now: Instant) -> Step? {
+        let own = view.own
+        guard let newest = own.newest, newest.epoch == epoch else {
+            if own.live != nil { return .snapshot(since: nil) }
+            guard view.mayStart(view.node) else { return .release }
+            return .open(epoch, own.newest.map(Source.snapshot) ?? (own.hasLocal ? .local : .empty))
+        }
+        if let floor = floor(after: record, view, at: now) {
+            var record = record
+            (record.floor, record.choice) = (floor, nil)
+            return .record(record)
+        }
+        let successors = view.successors
+        guard own.live != nil else {
+            sealedAt = sealedAt ?? now
+            let isOverdue = sealedAt.map { $0.duration(to: now) > Self.maxHandover } == true
+            return successors.isEmpty || isOverdue || successors.contains { $0.newest == newest } ? .release : nil
+        }
+        if !view.shouldLeave || successors.isEmpty {
+            handover = nil
+        } else if let taken = handover {
+            let needed = taken ?? newest
+            handover = needed
+            if successors.contains(where: { $0.newest.map { $0 >= needed } == true }) { return .seal }
+        } else {
+            // Most changes move while the app still runs.
+            (handover, lastSnapshot) = (.some(nil), nil)
+        }
+        if lastSnapshot.map({ $0.duration(to: now) >= interval }) ?? true {
+            lastSnapshot = now
+            return .snapshot(since: newest)
+        }
+        return own.isRunning ? setAside(in: view) ?? prune(view, at: now) : .start
+    }
+
+    /// Returns the floor that should replace the record's: the newest snapshot that another node has, or has lacked for
+    /// too long.
+    private mutating func floor(after record: FolderRecord, _ view: FolderView, at now: Instant) -> SnapshotID? {
+        let own = view.own
+        // The record may be that of a deleted folder.
+        guard let floor = record.floor, record.choice == nil, own.live == nil || own.continues(floor) else {
+            return own.newest
+        }
+        let spread = view.copies.filter { $0.key != view.node }.compactMap(\.value.newest).filter {
+            $0.epoch == own.newest?.epoch
+        }.max()
+        if let spread, spread > floor { return spread }
+        if unspread.map({ $0.snapshot <= floor }) ?? true {
+            unspread = own.snapshots.first { $0 > floor }.map { ($0, now) }
+        }
+        return unspread.map { $0.since.duration(to: now) >= Self.maxLag } == true ? own.newest : nil
+    }
+
+    /// Of the snapshots that the owner has gone on without, the last one of each epoch is kept.
+    private func setAside(in view: FolderView) -> Step? {
+        let own = view.own
+        guard let owner = view.owner, let abandoned = own.snapshots.first(where: { !owner.continues($0) }) else {
+            return nil
+        }
+        guard abandoned == own.snapshots.last(where: { $0.epoch == abandoned.epoch }) else {
+            return .drop(abandoned, forRoom: false)
+        }
+        return .keep(abandoned, base: own.snapshots.last { $0.epoch == abandoned.epoch && owner.continues($0) })
+    }
+
+    private mutating func prune(_ view: FolderView, at now: Instant) -> Step? {
+        let own = view.own
+        let needsRoom = own.freeBytes ?? 0 < maxBytes / 2
+        guard view.owner != nil, let oldest = needsRoom ? own.snapshots.dropLast().first : own.expired.first else {
+            return nil
+        }
+        // A snapshot can't be deleted while it is being sent.
+        if let lastDrop, lastDrop.snapshot == oldest, lastDrop.at.duration(to: now) < interval { return nil }
+        lastDrop = (oldest, now)
+        return .drop(oldest, forRoom: needsRoom)
+    }
+
+    /// Without an owner, a node with the newest snapshot may be unable to start from it.
+    private func fetch(in view: FolderView) -> Step? {
+        let sources = view.copies.filter { view.keys?.lease?.node ?? $0.key == $0.key }
+        let offers = sources.compactMap { node, copy in copy.newest.map { (snapshot: $0, node: node) } }
+        guard view.placed.contains(view.node), let best = offers.max(by: <),
+            view.own.newest.map({ $0 < best.snapshot }) ?? true
+        else { return nil }
+        let parent = view.own.snapshots.last { sources[best.node]?.snapshots.contains($0) == true }
+        return .fetch(best.snapshot, parent: parent, from: best.node)
+    }
+}

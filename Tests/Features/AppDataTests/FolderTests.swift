@@ -1,0 +1,92 @@
+import ControlAPI
+import Testing
+import Wire
+
+@testable import AppData
+
+private let (a, b, c) = (NodeID(high: 0, low: 1), NodeID(high: 0, low: 2), NodeID(high: 0, low: 3))
+private let epoch = Epoch(generation: 1, revision: 7, tag: 0x0ABC)
+
+private func snapshot(_ number: UInt32, time: UInt64 = 0) -> SnapshotID {
+    SnapshotID(epoch: epoch, number: number, time: time)
+}
+
+private func copy(_ numbers: UInt32..., hasLocal: Bool = false) -> FolderCopy {
+    FolderCopy(snapshots: numbers.map { snapshot($0) }, hasLocal: hasLocal, freeBytes: 100)
+}
+
+@Suite struct FolderTests {
+    @Test func namesFromPeersHaveOnlyWhatTheHelperAccepts() throws {
+        let final = SnapshotID(epoch: epoch, number: 3, time: 99, isFinal: true)
+        #expect("\(final)" == "1-7-0abc-3-99-final")
+        var random = SeededGenerator(seed: 1)
+        for _ in 0..<20_000 {
+            var text = Array("\(final)")
+            text[Int.random(in: text.indices, using: &random)] = "09af-+ \n/.F".randomElement(using: &random)!
+            guard let id = SnapshotID(String(text)) else { continue }
+            #expect("\(id)".wholeMatch(of: /[0-9]+-[0-9]+-[0-9a-f]{4}-[0-9]+-[0-9]+(-final)?/) != nil)
+            #expect(try JSONCoding.decode([SnapshotID].self, from: JSONCoding.encode([id])) == [id])
+        }
+    }
+
+    @Test func historyKeepsHoursAndDaysEvenAfterAnIdleYear() {
+        var copy = FolderCopy()
+        for number in UInt32(0)..<10 * 144 {
+            copy.snapshots.append(snapshot(number, time: UInt64(number) * 600))
+            copy.snapshots.removeAll(where: Set(copy.expired).contains)
+        }
+        #expect(copy.snapshots.count == 6 + 24 + 4)
+        #expect(copy.snapshots.first?.time == 4 * 86400 - 600)
+        let last = copy.newest!
+        copy.snapshots += (2000..<2010).map { snapshot($0, time: 400 * 86400 + UInt64($0)) }
+        #expect(!copy.expired.contains(last))
+    }
+
+    @Test func theOwnerChoosesAmongSeveralOwnFolders() {
+        var view = FolderView(
+            node: a, keys: FolderKeys(), copies: [a: copy(), b: copy(hasLocal: true)], placed: [a, b, c])
+        #expect(view.election(isPatient: false) == .node(b))
+        view.hasAbsentNode = true
+        #expect(view.election(isPatient: false) == .ambiguous)
+        (view.hasAbsentNode, view.copies[c]) = (false, copy(hasLocal: true))
+        #expect(view.election(isPatient: false) == .ambiguous)
+        view.keys?.record.choice = "\(c)"
+        #expect(view.election(isPatient: false) == .node(c))
+    }
+
+    @Test func copiesThatLagForTenMinutesNoLongerTakeOver() {
+        var machine = FolderMachine(interval: .seconds(3600), maxBytes: 100)
+        let keys = FolderKeys(lease: .init(node: a, epoch: epoch, id: ""), record: FolderRecord(floor: snapshot(1)))
+        var view = FolderView(
+            node: a, keys: keys, copies: [a: copy(1, 2), b: copy(1), c: copy(1)], placed: [a, b, c], exists: true)
+        (view.copies[a]!.live, view.copies[a]!.isRunning) = (epoch, true)
+        func step(at seconds: Int) -> FolderMachine.Step? {
+            machine.nextStep(in: view, at: Instant.zero.advanced(by: .seconds(seconds)), time: 0)
+        }
+        #expect(step(at: 0) == .snapshot(since: snapshot(2)))
+        #expect(step(at: 599) == nil)
+        #expect(step(at: 600) == .record(FolderRecord(floor: snapshot(2))))
+
+        (view.node, view.copies[a], view.keys!.lease) = (b, nil, nil)
+        #expect(view.election(isPatient: false) == .node(b))
+        view.keys?.record.floor = snapshot(2)
+        #expect(view.election(isPatient: false) == .outdated)
+    }
+
+    @Test func wearAdviceIgnoresABurst() {
+        var (meter, count) = (WearMeter(), UInt64(0))
+        func write(_ megabytes: UInt64, hours: Int) {
+            for _ in 0..<hours {
+                count += megabytes * 1_000_000
+                meter.add(count: count)
+            }
+        }
+        write(5, hours: 5)
+        write(20_000, hours: 3)
+        #expect(meter.excess == nil)
+        write(1000, hours: 24)
+        #expect(meter.excess == 24_000_000_000)
+        meter.add(count: 0)
+        #expect(meter.excess == nil)
+    }
+}
