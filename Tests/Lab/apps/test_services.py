@@ -65,21 +65,36 @@ def test_connections_stay_open_when_the_address_moves(lab):
                 assert wire.recv(100) == b"again"
 
 
+@pytest.mark.parametrize("how", ["resign", "restart", "stall"])
+def test_a_program_on_the_leader_that_only_waits_is_reset_when_the_address_leaves(lab, how):
+    leader = started(lab)
+    home = lab.backups(leader)[0]
+    with program(home, home.address), connected(lab, [leader.namespace], home) as (wire,):
+        assert wire.getsockname()[0] == FLOATING
+        if how == "resign":
+            resign(lab, leader)
+        elif how == "restart":
+            leader.stop()
+            leader.start(write=False)
+        else:
+            leader.hang()
+            lab.wait_until(lambda: set(lab.holders()) - {leader}, "another node takes the address")
+            leader.resume()
+        wire.settimeout(60)
+        with pytest.raises(ConnectionResetError):
+            wire.recv(100)
+        lab.wait_until(lambda: who(leader.namespace) == home.name, "it can connect again")
+        assert FLOATING not in ip("address", "show", "dev", "lo", inside=leader.namespace)
+
+
 def assert_reset(lab, wire: socket.socket, place: str) -> None:
-    """Sends something, and waits for the reset.
-
-    A connection that was opened on the leader has the floating address as its source. If that node stops leading, which
-    a stall of a third of a second is enough for, its kernel can't send, so no reset comes (databases.md).
-    """
-    def has_lost_its_source() -> bool:
-        return wire.getsockname()[0] == FLOATING and place not in [node.namespace for node in lab.holders()]
-
+    """Sends something, and waits for the reset."""
     try:
         wire.sendall(b"anybody there?")
     except ConnectionResetError:
         return
     lab.wait_until(
-        lambda: wire.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) == errno.ECONNRESET or has_lost_its_source(),
+        lambda: wire.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) == errno.ECONNRESET,
         f"the connection from {place} is reset",
     )
 
@@ -120,7 +135,7 @@ def test_connections_to_a_hung_node_stay_open_although_another_node_has_the_serv
     home, heir = lab.backups(leader)
     # The former leader has the service: it is the node that forgets its own verdict about the hung one.
     other = leader if leader_changes else heir
-    # A connection that was opened on the leader doesn't survive a move of the address (see assert_reset).
+    # A connection that was opened on the leader doesn't survive a move of the address.
     places = [lab.client, heir.namespace if leader_changes else leader.namespace]
     with program(home, home.address), connected(lab, places, home) as wires, program(other, other.address):
         lab.wait_until(lambda: {who(place) for place in places * 8} == {home.name, other.name}, "two of them share")

@@ -59,6 +59,14 @@ final class AddressHandover {
         guard manager == nil, floating.hasAddresses, floating.mode == .sealed else { return }
         manager = try? HandoverManager(
             port: driver.configuration.cluster.port, mailbox: mailbox, daemonState: daemonState, logger: logger)
+        // The last run may have stopped as the holder.
+        for address in driver.floatingAddresses { didRelease(address.ip) }
+    }
+
+    /// Has the connections reset that programs on this node have opened to the services at an address.
+    func didRelease(_ ip: IPAddress) {
+        let ports = Set(driver.configuration.services.map(\.port))
+        if !ports.isEmpty { manager?.post(.resetStranded(ip, ports: ports)) }
     }
 
     /// How long connections may stay at a former holder.
@@ -132,6 +140,7 @@ final class AddressHandover {
             let link = handoverLink(on: interface)
         else {
             addresses.release(address.ip)
+            didRelease(address.ip)
             return driver.perform(driver.node.didRelinquish(address.ip))
         }
         let now = MonotonicClock.now()
@@ -184,6 +193,7 @@ final class AddressHandover {
         guard let entry = lingering.removeValue(forKey: ip) else { return }
         addresses.release(AddressBinding(ip: ip, interface: entry.interface))
         manager?.post(.resumeARP(ip))
+        didRelease(ip)
         switch entry.connectionCount {
         case .none: break
         case .some(0): logger.info("\(ip): all connections here have finished")

@@ -17,6 +17,8 @@ final class HandoverManager: Sendable {
         case suppressARP(IPAddress, on: HandoverRules.Link)
         /// Undo `suppressARP`.
         case resumeARP(IPAddress)
+        /// Once the address is gone, reset the connections that local programs have opened to these ports of it.
+        case resetStranded(IPAddress, ports: Set<UInt16>)
         case stop
     }
 
@@ -56,6 +58,8 @@ private final class HandoverWorker {
     private var adoptionDeadlines: [IPAddress: Instant] = [:]
     private var suppressed: Set<IPAddress> = []
     private var nextCountAt: Instant?
+    private var pendingResets: [IPAddress: (ports: Set<UInt16>, at: Instant)] = [:]
+    private let port: UInt16
     /// Whether the failure to count connections has been logged.
     private var hasLoggedCountFailure = false
 
@@ -66,9 +70,11 @@ private final class HandoverWorker {
     /// The interval between counts is at least this multiple of the time that a count took. Counting is slow with many
     /// connections of any kind, and this thread preempts most others.
     private static let countIntervalFactor = 20
+    /// Another thread removes the address, and a takeover should be over.
+    private static let resetDelay = Duration.milliseconds(500)
 
     init(_ manager: HandoverManager, port: UInt16, mailbox: Mailbox, daemonState: DaemonState, logger: Logger) {
-        self.manager = manager
+        (self.manager, self.port) = (manager, port)
         self.mailbox = mailbox
         self.logger = logger
         emptyRules = HandoverRules(port: port, maxAdoptionDuration: .zero)
@@ -105,7 +111,9 @@ private final class HandoverWorker {
         guard let poller = try? Poller(), (try? poller.add(wakeUp.descriptor, token: Poller.Token(0))) != nil
         else { return }
         while true {
-            let next = (adoptionDeadlines.values + [nextCountAt].compactMap { $0 }).min() ?? Instant(nanoseconds: .max)
+            let deadlines =
+                Array(adoptionDeadlines.values) + pendingResets.values.map(\.at) + [nextCountAt].compactMap { $0 }
+            let next = deadlines.min() ?? Instant(nanoseconds: .max)
             guard (try? poller.wait(until: next)) != nil else { return }
             for job in manager.takeJobs() {
                 if case .stop = job { return }
@@ -113,6 +121,7 @@ private final class HandoverWorker {
             }
             let now = MonotonicClock.now()
             expireAdoptions(at: now)
+            resetStrandedConnections(at: now)
             if let due = nextCountAt, due <= now { countConnections(at: now) }
         }
     }
@@ -134,6 +143,8 @@ private final class HandoverWorker {
             suppressed.remove(ip)
             if suppressed.isEmpty { nextCountAt = nil }
             updateRules { $0.endSuppression(ip) }
+        case .resetStranded(let ip, let ports):
+            pendingResets[ip] = (ports, MonotonicClock.now().advanced(by: Self.resetDelay))
         case .stop: break
         }
     }
@@ -169,6 +180,19 @@ private final class HandoverWorker {
         for ip in expired { adoptionDeadlines[ip] = nil }
         updateRules { rules in
             for ip in expired { rules.endAdoption(ip) }
+        }
+    }
+
+    private func resetStrandedConnections(at now: Instant) {
+        for (ip, reset) in pendingResets where reset.at <= now {
+            pendingResets[ip] = nil
+            guard let filter else { continue }
+            do {
+                try StrandedConnections.reset(
+                    to: ip, ports: reset.ports, filter: filter, table: "bramble-reset-\(port)")
+            } catch {
+                logger.warning("this node's own connections to the services at \(ip) may hang: \(error)")
+            }
         }
     }
 

@@ -15,7 +15,9 @@ extension NodeLoop: ActionExecutor {
         case .send(let bytes, let destination): gossipTransport.send(bytes, to: destination)
         case .advertise(let advertisement): standardMode.advertise(advertisement)
         case .claim(let address): addresses.claim(address, at: now) { handover.reclaim($0) }
-        case .release(let address): addresses.release(address.ip)
+        case .release(let address):
+            addresses.release(address.ip)
+            handover.didRelease(address.ip)
         case .relinquish(let address): handover.startLingering(address)
         case .prepareTakeover(let address, let holder): handover.adopt(address, from: holder)
         case .applySharePlan(let plan): sharing.setPlan(to: plan)
