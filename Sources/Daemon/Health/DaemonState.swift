@@ -38,13 +38,13 @@ final class DaemonState: Sendable {
     let conditionDatagrams = AsyncStream.makeStream(of: ([UInt8], NodeID).self, bufferingPolicy: .bufferingNewest(512))
     /// When visitors from the Internet last arrived.
     let arrivals = PublicArrivals()
-    /// Whether a job has a role here that a drain moves to another node.
-    let hasMovableRole = LatestValue(false)
 
     /// All shared values at one moment.
     struct Snapshot: Sendable {
         /// The settings in force. They change at run time, so read them here instead of keeping a copy.
         @Boxed var configuration = Configuration(nodeName: "")
+        /// Whether a job has a role here that a drain moves to another node.
+        var hasMovableRole = false
         /// The node's state as last published by the node thread.
         @Boxed var node: NodeSnapshot?
         /// When `node` was published.

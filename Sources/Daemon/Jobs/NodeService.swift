@@ -29,7 +29,7 @@ struct NodeService: ServiceAccess {
 
     var hasOpenRequests: Bool {
         daemonState.snapshot.readTraffic?().requestsInFlight ?? 0 != 0
-            || daemonState.exchange.value?.tunnelCount() ?? 0 != 0 || daemonState.hasMovableRole.value
+            || daemonState.exchange.value?.tunnelCount() ?? 0 != 0 || daemonState.snapshot.hasMovableRole
     }
 
     func isOnLink(_ ip: IPAddress) -> Bool { daemonState.snapshot.trustedClients.networks.contains { $0.contains(ip) } }
@@ -53,7 +53,9 @@ struct NodeService: ServiceAccess {
 
     func clearFault(startingWith prefix: String) { daemonState.clearFault(startingWith: prefix) }
 
-    func setMovableRole(_ hasRole: Bool) { daemonState.hasMovableRole.publish(hasRole) }
+    func setMovableRole(_ hasRole: Bool) {
+        if daemonState.snapshot.hasMovableRole != hasRole { daemonState.update { $0.hasMovableRole = hasRole } }
+    }
 
     func setDrained(_ isDrained: Bool) { mailbox.post(.setDrainedForUpdate(isDrained)) }
 

@@ -103,9 +103,10 @@ final class DrainController {
     func reportCounts(at now: Instant) {
         guard driver.withNode({ $0.isDrainReportDue(at: now) }) else { return }
         reportOpenConnections(at: now)
-        let hasChanged = driver.node.reportRequestsInFlight(
-            (daemonState.snapshot.readTraffic?().requestsInFlight ?? 0) + (daemonState.hasMovableRole.value ? 1 : 0),
-            at: now)
+        func count(_ state: DaemonState.Snapshot) -> Int {
+            (state.readTraffic?().requestsInFlight ?? 0) + (state.hasMovableRole ? 1 : 0)
+        }
+        let hasChanged = driver.node.reportRequestsInFlight(count(daemonState.snapshot), at: now)
         if hasChanged { sharing.update(at: now) }
     }
 

@@ -33,7 +33,9 @@ enum StatusBuilder {
                     signal: node.signal.statusName, isDraining: node.isDraining),
                 cluster: ClusterStatus(
                     keyFingerprint: node.keyFingerprint,
-                    members: node.members.map { memberStatus($0, of: node, at: now) } + missingMembers(node, at: now)),
+                    members: node.members.map {
+                        memberStatus($0, of: node, hasMovableRole: snapshot.hasMovableRole, at: now)
+                    } + missingMembers(node, at: now)),
                 floating: node.floatingAddresses.map { floatingStatus($0, configuration, names, at: now) },
                 site: site, health: healthStatus(node),
                 drops: drops(snapshot, node),
@@ -91,7 +93,9 @@ enum StatusBuilder {
         }
     }
 
-    private static func memberStatus(_ member: Member, of node: NodeSnapshot, at now: Instant) -> MemberStatus {
+    private static func memberStatus(_ member: Member, of node: NodeSnapshot, hasMovableRole: Bool, at now: Instant)
+        -> MemberStatus
+    {
         let release = String(member.info.release, radix: 16)
         var status = MemberStatus(
             id: "\(member.id)", name: member.info.name, address: member.address.map { "\($0)" } ?? "",
@@ -102,7 +106,8 @@ enum StatusBuilder {
                 ? nil : String((String(repeating: "0", count: 16 - release.count) + release).prefix(12)),
             isSelf: member.id == node.session.node)
         status.replicatesSite = member.info.replicatesSite
-        if member.info.isDraining, member.state.isPresent, node.sharing?.busyNodes.contains(member.id) == true {
+        let isBusy = status.isSelf ? hasMovableRole : node.sharing?.busyNodes.contains(member.id) == true
+        if member.info.isDraining, member.state.isPresent, isBusy {
             status.isFinishingRequests = true
         }
         // The site replication state is more recent than the members' gossip.
