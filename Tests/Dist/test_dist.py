@@ -62,6 +62,8 @@ def test_the_feed_names_the_bundle_as_nodes_will_find_it(built):
     bundle = (built.dist / entry["url"]).read_bytes()
     assert (feed["version"], entry["compatible"]) == (built.version, "bramble-raspios-arm64")
     assert (entry["size"], entry["sha256"]) == (len(bundle), hashlib.sha256(bundle).hexdigest())
+    assert sorted(feed["engines"]) == ["amd64", "arm64"]
+    assert all((built.dist / name).is_file() for name in feed["engines"].values())
     built.run(f"rauc info --keyring .build/card/root/etc/rauc/keyring.pem .build/dist/{entry['url']}")
 
 
