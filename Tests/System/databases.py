@@ -18,7 +18,7 @@ import psycopg2
 from containers import Site
 from lab import new_key
 from machine import Machine, Rack
-from namespace import within
+from namespace import ip, within
 from node import PROJECT, NoAnswer
 from registry import HOST, Registry
 from shell_app import PROGRAM, App
@@ -31,15 +31,15 @@ FAULTS = int(os.environ.get("FAULTS") or 2)
 SEED = int(os.environ.get("SEED") or random.randrange(1 << 32))
 
 
-def sign(key: Path) -> Path:
+def sign(key: Path, major: int = 17) -> Path:
     """Builds the engines if needed, and returns a file that is signed with `key`, which is made if it is missing."""
-    file = key.with_suffix(".engines")
+    file = key.with_suffix(f".{major}.engines")
     WORK.mkdir(parents=True, exist_ok=True)
     with open(WORK / "engines.lock", "w", encoding="ascii") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not key.exists():
             subprocess.run([f"{PROJECT}/image/card/signing-key", "new", key], check=True, capture_output=True)
-        environment = os.environ | {"ARCH": HOST, "BRAMBLE_SIGNING_KEY": str(key)}
+        environment = os.environ | {"ARCH": HOST, "BRAMBLE_SIGNING_KEY": str(key), "POSTGRES": str(major)}
         subprocess.run([f"{PROJECT}/image/engines/make", f"{file}.new"], check=True, env=environment)
         os.replace(f"{file}.new", file)
     return file
@@ -92,6 +92,8 @@ class DataSite(Site):
             os.close(card)
         for machine in machines:
             machine.kill()
+            # Its kernel lives on, and would send the daemon's last packets once it has their destination's address.
+            ip("neighbour", "flush", "all", inside=machine.namespace)
             self.rack.replug(machine)
         self.first = next((machine for machine in self.machines if machine.running), self.first)
 
@@ -210,7 +212,7 @@ class Writer:
 
 
 @contextlib.contextmanager
-def data_site(count: int, deb: str) -> Iterator[DataSite]:
+def data_site(count: int, deb: str, prints_logs: bool = True) -> Iterator[DataSite]:
     rack = Rack(count)
     with rack, Registry(rack) as registry:
         site = DataSite(rack, registry, deb)
@@ -222,7 +224,8 @@ def data_site(count: int, deb: str) -> Iterator[DataSite]:
         finally:
             # pytest shows it after a failure.
             for machine in site.machines:
-                if machine.running:
-                    for unit in ("bramble-engine-etcd", "bramble-engine-postgres", "bramble-app@*", "bramble-folder@*"):
+                if machine.running and prints_logs:
+                    for unit in ("bramble-engine-etcd", "bramble-engine-[pon]*", "bramble-app@*", "bramble-folder@*"):
                         print(machine.run("journalctl", "--lines=12", f"--unit={unit}").stdout)
+                    print(machine.journal()[-5000:])
                     print(machine.run("sh", "-c", "bramble database list; bramble folder list").stdout)

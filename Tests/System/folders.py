@@ -141,7 +141,7 @@ class Book:
             writer.is_stopped = True
             for thread in threads:
                 thread.join(100)
-        assert writer.copies_seen == 1
+        assert writer.copies_seen == 1, f"{writer.copies_seen} copies have run at once"
         assert writer.starts == sorted(writer.starts), "an earlier copy has answered after a later one"
 
 
@@ -149,7 +149,8 @@ class Writer:
     """A client in the LAN."""
 
     def __init__(self, book: Book) -> None:
-        self.book, self.is_stopped, self.failures, self.copies_seen = book, False, 0, 0
+        self.book, self.is_stopped, self.copies_seen = book, False, 0
+        self.failures: list[str] = []
         # The time of each row's commit, and when the copy that made it had started.
         self.confirmed: dict[int, float] = {}
         self.starts: list[float] = []
@@ -163,8 +164,8 @@ class Writer:
             try:
                 self.starts.append(self.book.post(str(number))["started"])
                 self.confirmed[number] = time.time()
-            except (NoAnswer, OSError, http.client.HTTPException):
-                self.failures += 1
+            except (NoAnswer, OSError, http.client.HTTPException) as error:
+                self.failures.append(f"{time.strftime('%X')} {error}")
             time.sleep(0.05)
 
     def watch(self) -> None:

@@ -93,7 +93,7 @@ def test_three_nodes_go_on_without_any_one(deb, fault):
                 assert not missing & writer.rows_before(saved)
                 if missing:
                     assert victim is owner or fault is everything_off
-                    site.wait_for_condition("folder_lost", owner.name)
+                    site.wait_for_condition("folder_lost", "" if fault is replacement else owner.name)
                 if missing and fault is not replacement:
                     kept = site.rack.wait_until(lambda: book.versions("kept"), "the former owner keeps its folder")
                     assert missing <= set().union(*(book.rows(version["id"]) for version in kept))
@@ -127,7 +127,7 @@ def test_with_two_nodes_the_vote_follows_the_folder_and_the_owner_can_take_over(
         assert site.rack.http("/").status == 200, "sites need no majority"
         site.bramble("database", "force", "--yes")
         assert book.wait_copies(first) is first
-        site.wait_for_condition("folder_lost", "keeps them for you")
+        site.wait_for_condition("folder_lost", "keeps such changes")
         assert book.rows() >= {1, 2}
         site.power_on(second)
         assert book.wait_copies() is first
@@ -145,7 +145,9 @@ def test_no_node_starts_without_a_copy_until_the_owner_says_so(deb):
             # These can vote, but have no room for the folder.
             machine = site.add_machine()
             machine.run("mount", "--mkdir", "-t", "tmpfs", "-o", "size=1m", "small", "/var/lib/bramble-data/folders")
-        site.rack.wait_until(lambda: "by itself" in book.status().get("note", ""), "three vote", 180)
+        site.rack.wait_until(
+            lambda: "".join(it.journal() for it in site.machines).count("votes in") == 2, "three vote", 180
+        )
         site.wait_for_condition("database_local", "more than the card has")
         site.cut_power(old)
         for machine in site.machines[1:]:

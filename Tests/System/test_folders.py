@@ -1,8 +1,10 @@
 """What the owner does with a folder that follows its app: the real etcd and btrfs, and an app with SQLite."""
 
+import base64
 import json
 import time
 from pathlib import Path
+from urllib.parse import urlencode
 
 import pytest
 from containers import WHOAMI
@@ -10,11 +12,29 @@ from databases import data_site
 from folders import PROGRAM, Book
 from harness.dashboard import expect, open_dashboard
 
+JSON = "application/json"
+GITEA_SETUP = {
+    "db_type": "sqlite3",
+    "db_path": "/var/lib/gitea/data/gitea.db",
+    "app_name": "Notes",
+    "repo_root_path": "/var/lib/gitea/repositories",
+    "log_root_path": "/var/lib/gitea/log",
+    "run_user": "git",
+    "domain": "localhost",
+    "http_port": "3000",
+    "app_url": "http://localhost:3000/",
+    "admin_name": "owner",
+    "admin_email": "owner@example.org",
+    "admin_passwd": "a-long-password",
+    "admin_confirm_passwd": "a-long-password",
+}
+
 
 def codes(site):
     return {item["code"] for item in site.first.status().report.get("conditions", [])}
 
 
+@pytest.mark.short
 @pytest.mark.longest(600)
 def test_a_folder_has_a_limit_and_a_history_and_only_a_command_deletes_it(deb):
     with data_site(1, deb) as site:
@@ -82,6 +102,8 @@ def test_planned_moves_and_updates_lose_no_request_and_no_row(deb):
                 (("drain", "--app", "book", "{}"), ("resume", "--app", "book", "{}")),
             ):
                 start = time.time()
+                # A node waits for itself in another way than for others.
+                site.first = owner
                 site.bramble(*(word.format(owner.name) for word in leave))
                 assert not book.runs_on(owner) or "--app" in leave
                 site.rack.wait_until(lambda was=owner: book.run("hostname") != was.name, "it has moved")
@@ -93,10 +115,17 @@ def test_planned_moves_and_updates_lose_no_request_and_no_row(deb):
             assert book.wait_copies() is not owner
             site.bramble("app", "publish", "book", book.program(PROGRAM + "# 2\n"))
             writer.wait_for_writes()
-        assert writer.failures == 0
+        assert writer.failures == []
         assert book.rows() == set(writer.confirmed)
         assert not book.versions("kept")
         assert "folder_lost" not in codes(site)
+
+        # Each node has taken snapshots under the old limit by now.
+        site.bramble("config", "set", "app.book.data_size", "200MB")
+        site.rack.wait_until(lambda: book.run("head -c 90M /dev/urandom >large && echo ok") == "ok", "it has room")
+        site.bramble("config", "set", "app.book.data_interval", "5s")
+        book.wait_saved()
+        site.bramble("config", "set", "app.book.data_interval", "60min")
 
         assert "stays as it was" in site.refusal("app", "publish", "book", book.program("#!/bin/sh\nexit 1\n"))
         owner = book.wait_copies()
@@ -176,3 +205,50 @@ def test_a_backup_comes_back_on_a_blank_node_and_another_home_passes_requests_on
         assert "The folder of book is restored" in blank.bramble(*restore)
         Book(blank).wait_copies()
         assert Book(blank).rows() == {1}
+
+
+@pytest.mark.longest(1200)
+def test_gitea_keeps_its_repositories_through_a_drain_and_a_power_cut(deb):
+    with data_site(3, deb) as site:
+        site.registry.push("gitea", "docker.io/gitea/gitea:1-rootless")
+        site.add_engines()
+        settings = {"image": "gitea/gitea:1-rootless", "port": 3000, "data_size": "64MB", "data_interval": "5s"}
+        site.add("git", data="follow", **settings)
+        git = Book(site, "git")
+
+        def post(path, body, **headers):
+            return site.rack.http(f"/git{path}", method="POST", body=body.encode(), timeout=120, headers=headers)
+
+        def api(path, **fields):
+            login = "Basic " + base64.b64encode(b"owner:a-long-password").decode()
+            answer = post(f"/api/v1{path}", json.dumps(fields), **{"Content-Type": JSON, "Authorization": login})
+            assert answer.status == 201, answer
+
+        def owner():
+            states = {copy["state"]: copy["name"] for copy in git.status().get("copies", [])}
+            return next((it for it in site.machines if it.name == states.get("owner") and len(states) == 2), None)
+
+        site.rack.wait_until(lambda: site.rack.http("/git/", timeout=120).status == 200, "Gitea answers", 400)
+        post("/", urlencode(GITEA_SETUP), **{"Content-Type": "application/x-www-form-urlencoded"})
+        site.rack.wait_until(lambda: b"version" in site.rack.http("/git/api/v1/version").body, "it is installed", 120)
+        api("/user/repos", name="notes", auto_init=True)
+
+        site.rack.wait_until(lambda: [it["state"] for it in git.status()["copies"]].count("current") == 2, "all", 400)
+        first = owner()
+        site.bramble("drain", first.name)
+        api("/repos/owner/notes/contents/moved.txt", content=base64.b64encode(b"moved").decode())
+        site.bramble("resume", first.name)
+        api("/repos/owner/notes/issues", title="Pull the plug")
+        since = time.time()
+
+        def is_saved():
+            api("/repos/owner/notes/issues/1/comments", body="Not yet")
+            return min(copy["time"] for copy in git.status()["copies"]) > since
+
+        site.rack.wait_until(is_saved, "the others have a snapshot")
+        second = site.rack.wait_until(owner, "it has moved")
+        assert second is not first
+        site.cut_power(second)
+        issue = "/git/api/v1/repos/owner/notes/issues/1"
+        site.rack.wait_until(lambda: b"Pull the plug" in site.rack.http(issue, timeout=60).body, "it goes on", 180)
+        assert site.get("/git/api/v1/repos/owner/notes/raw/moved.txt") == "moved"

@@ -46,7 +46,8 @@ package enum DataFeature: Feature {
         let services = DataServices(context)
         return [
             DataJob(services), HomeClaimJob(context: context), DatabaseDumper(context: context, state: services.state),
-            FolderDumper(services: services), EngineUploadJob(context), DownloadJob(services),
+            FolderDumper(services: services), EngineUploadJob(context),
+            EngineFetchJob(context: context, state: services.state), DownloadJob(services),
         ]
     }
 

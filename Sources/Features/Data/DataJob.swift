@@ -71,11 +71,12 @@ package final class DataJob: HandoverJob {
     }
     package var handlers: [OperationHandler] {
         DataOperations(services: services).handlers + FolderOperations(services: services).handlers
+            + MajorUpgrade(services: services).handlers
     }
 
     /// The plan outlives the last app, as the data does.
     package func stateKeys(in configuration: Configuration) -> [String] {
-        [DataPlan.key, DataPlan.foundedKey, DataPlan.databasesKey, DataPlan.foldersKey]
+        [DataPlan.key, DataPlan.foundedKey, DataPlan.upgradedKey, DataPlan.databasesKey, DataPlan.foldersKey]
     }
     /// The plan names nodes that a blank cluster doesn't have.
     package func restoresState(under key: String) -> Bool { false }
@@ -90,7 +91,7 @@ package final class DataJob: HandoverJob {
         let variables = app.database == .none ? [:] : state.plan.map { AppDatabase(of: app.name).variables(in: $0) }
         let hasDatabase = state.primary != nil && state.lastCluster?.databases?[app.name] != nil
         guard let variables, place == .here, app.database == .none || hasDatabase,
-            app.folder == nil || role(of: app) != nil
+            app.folder == nil || state.folders[app.name]?.follows == true
         else {
             return .waiting(variables: variables)
         }
@@ -102,10 +103,7 @@ package final class DataJob: HandoverJob {
         app.folder == nil ? nil : state.value.folders[app.name]?.role
     }
 
-    package func handOver() async {
-        await depart(.machine, within: Self.maxHandover.machine)
-        state.update { $0.departure = nil }
-    }
+    package func handOver() async { await depart(.machine, within: Self.maxHandover.machine) }
 
     /// A folder's app is out of reach without this daemon, and the machine may be shutting down.
     package func stop() async {
@@ -115,8 +113,9 @@ package final class DataJob: HandoverJob {
     }
 
     private func depart(_ departure: DataState.Departure, within timeout: Duration) async {
-        state.update { $0.departure = departure }
         let deadline = MonotonicClock.now().advanced(by: timeout)
+        // It must not take a role back before it goes down.
+        state.update { ($0.departure, $0.departureEnd) = (departure, deadline.advanced(by: .seconds(30))) }
         while hasMovableRole, MonotonicClock.now() < deadline, await sleepUnlessCancelled(.milliseconds(100)) {}
     }
 
@@ -166,6 +165,7 @@ package final class DataJob: HandoverJob {
             state.update {
                 $0.adopt(record)
                 $0.needsPostgres = home.needsPostgres
+                if MonotonicClock.now() > $0.departureEnd { $0.departure = nil }
             }
             let isUsed = !home.apps(at: .here).isEmpty
             goal.publish(

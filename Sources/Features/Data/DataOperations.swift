@@ -1,7 +1,9 @@
 internal import ControlAPI
 internal import FeatureKit
+internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
+internal import Releases
 internal import Settings
 internal import Wire
 
@@ -73,6 +75,15 @@ struct DataOperations: Sendable {
                     seesPrimary: state.value.lastCluster != nil && state.value.searchingSince == nil,
                     kept: state.value.keptGenerations)
             },
+            OperationHandler(GetUpgradeSupport.self) {
+                let store = EngineStore(context: context)
+                let local =
+                    if let release = store.release(of: $0.major) { await store.local(in: release) } else {
+                        EngineStore.Local?.none
+                    }
+                return .init(
+                    release: local?.release.description, freeBytes: Directory.freeBytes(in: DataHelper.folder) ?? 0)
+            },
             OperationHandler(GetDatabaseLogin.self) { try login(of: $0.app) },
             OperationHandler(DeleteDatabase.self) { try await delete($0) },
             OperationHandler(ForceDatabases.self) { try await force(allowsEmpty: $0.empty == true) },
@@ -83,7 +94,11 @@ struct DataOperations: Sendable {
     private func cluster(with app: String) throws(Refusal) -> (DataCluster, primary: NodeID) {
         let state = state.value
         guard let cluster = state.lastCluster, let primary = state.primary else {
-            throw Refusal("no database runs in this home now. `bramble database list` says why")
+            let advice =
+                state.needsPostgres
+                ? "`bramble database list` says why"
+                : "To get at one that is unused, give an app of its name a database again"
+            throw Refusal("no database runs in this home now. \(advice)")
         }
         guard cluster.databases?[app] != nil, (try? Configuration.App.parseName(.string(app))) != nil else {
             throw Refusal("no app with this name has a database here. `bramble database list` shows them")
@@ -129,10 +144,15 @@ struct DataOperations: Sendable {
         guard state.isStuck(at: context.changes.publishedAt), !answers.contains(where: \.support.seesPrimary) else {
             throw Refusal("the databases work, or are about to recover by themselves. Nothing was changed")
         }
+        guard !node.records.isUpgrading(plan) else {
+            throw Refusal(
+                "an upgrade is under way. To end it, run `bramble database upgrade --back`. Nothing was changed")
+        }
         let copy = Survivor(
             among: answers.map { ($0.node, $0.support.checkpoints) }, plan: plan, last: state.lastCluster)
         // The folders elect their own owners, once etcd runs.
-        let spare = allowsEmpty || !state.needsPostgres ? answers.first(where: \.support.isReady)?.node : nil
+        let spare =
+            allowsEmpty || node.records.databaseNames.isEmpty ? answers.first(where: \.support.isReady)?.node : nil
         guard let survivor = copy?.node ?? spare else {
             throw Refusal(
                 "no node that is on has a copy. Switch one on that has. Or start with empty databases (`bramble database force --empty`), "

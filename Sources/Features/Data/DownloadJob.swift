@@ -88,9 +88,9 @@ struct DownloadJob: Job {
             let members = services.context.node.view.node?.members ?? []
             let id = NodeID(try NodeLookup.find(name, among: members.map(NodeLookup.Candidate.init)))
             guard let answer = await services.context.peers.dataSupport(where: { $0.id == id }).first,
-                let generation = answer.support.kept?.last
+                answer.support.kept?.isEmpty == false
             else { throw Refusal("that Pi is off, or keeps no earlier databases") }
-            return (.generation(generation), answer.node)
+            return (.keptDatabases, answer.node)
         }
     }
 

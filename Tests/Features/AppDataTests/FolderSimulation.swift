@@ -11,8 +11,8 @@ struct FolderSimulation {
     enum Fault: CaseIterable { case drain, daemonRestart, powerCut, split, hang, hungDaemon, fullVolume }
 
     private struct Node {
-        var machine = FolderMachine(interval: .seconds(FolderSimulation.interval), maxBytes: 100)
-        var copy = FolderCopy(freeBytes: 100, hasProgram: true)
+        var machine = FolderMachine(interval: .seconds(FolderSimulation.interval))
+        var copy = FolderCopy(freeBytes: 100)
         /// The last write in the live folder; each write knows the one before it.
         var head = 0
         var answer: FolderCopy?
@@ -74,7 +74,7 @@ struct FolderSimulation {
                 copy: old.copy, head: old.head, deadline: kind == .powerCut ? 0 : old.deadline, fault: old.fault)
         }
         settle()
-        let heads = nodes.flatMap(\.copy.kept).map { contents[$0]! } + [lastWrite]
+        let heads = nodes.flatMap(\.copy.kept).compactMap { contents[$0] } + [lastWrite]
         if Set(heads.flatMap(history)).count != writes.count - 1 { violations.append("a write is nowhere") }
     }
 
@@ -171,7 +171,9 @@ struct FolderSimulation {
         case .open(let epoch, let source):
             (nodes[index].copy.live, nodes[index].head) = (epoch, 0)
             guard case .snapshot(let base) = source else { return }
-            (nodes[index].head, nodes[index].copy.lineage) = (contents[base]!, (lineages[base.epoch] ?? []) + [base])
+            (nodes[index].head, nodes[index].copy.lineage) = (
+                contents[base] ?? 0, (lineages[base.epoch] ?? []) + [base]
+            )
             lineages[epoch] = nodes[index].copy.lineage
         case .snapshot(let previous):
             exists = true
@@ -180,7 +182,7 @@ struct FolderSimulation {
             snapshot(index, isFinal: true)
             (nodes[index].copy.isRunning, nodes[index].copy.live, nodes[index].copy.lineage) = (false, nil, [])
         case .fetch(let snapshot, _, let source):
-            let other = nodes[Self.ids.firstIndex(of: source)!]
+            let other = nodes[Int(source.low) - 1]
             guard other.isReachable, nodes[index].isReachable, other.copy.snapshots.contains(snapshot) else { return }
             nodes[index].copy.snapshots.append(snapshot)
         case .keep(let snapshot, let base):
@@ -214,7 +216,9 @@ struct FolderSimulation {
     }
 
     private mutating func snapshot(_ index: Int, isFinal: Bool) {
-        let id = nodes[index].copy.nextSnapshot(at: UInt64(now), isFinal: isFinal)!
+        guard let id = nodes[index].copy.nextSnapshot(at: UInt64(now), isFinal: isFinal) else {
+            return violations.append("no live folder")
+        }
         contents[id] = nodes[index].head
         nodes[index].copy.snapshots.append(id)
     }

@@ -55,7 +55,7 @@ private func copy(_ numbers: UInt32..., hasLocal: Bool = false) -> FolderCopy {
     }
 
     @Test func copiesThatLagForTenMinutesNoLongerTakeOver() {
-        var machine = FolderMachine(interval: .seconds(3600), maxBytes: 100)
+        var machine = FolderMachine(interval: .seconds(3600))
         let keys = FolderKeys(lease: .init(node: a, epoch: epoch, id: ""), record: FolderRecord(floor: snapshot(1)))
         var view = FolderView(
             node: a, keys: keys, copies: [a: copy(1, 2), b: copy(1), c: copy(1)], placed: [a, b, c], exists: true)
@@ -71,6 +71,17 @@ private func copy(_ numbers: UInt32..., hasLocal: Bool = false) -> FolderCopy {
         #expect(view.election(isPatient: false) == .node(b))
         view.keys?.record.floor = snapshot(2)
         #expect(view.election(isPatient: false) == .outdated)
+    }
+
+    @Test func onlyAFullVolumeDropsHistoryAndNeverTheParentOfATransfer() {
+        var machine = FolderMachine(interval: .seconds(60))
+        let keys = FolderKeys(lease: .init(node: a, epoch: epoch, id: ""))
+        var view = FolderView(
+            node: b, keys: keys, copies: [a: copy(3), b: copy(1, 2, 3), c: copy(1)], placed: [a, b, c])
+        (view.copies[a]!.live, view.copies[b]!.volumeBytes) = (epoch, 300)
+        #expect(machine.nextStep(in: view, at: .zero, time: 0) == nil)
+        view.copies[b]!.freeBytes = 10
+        #expect(machine.nextStep(in: view, at: .zero, time: 0) == .drop(snapshot(2), forRoom: true))
     }
 
     @Test func wearAdviceIgnoresABurst() {

@@ -5,14 +5,15 @@ internal import ClusterState
 /// Those ignore fields that they don't know, but drop an app whose `port` is missing or the web server's. They would
 /// also take any program at the container's port for a copy of the app. So they get a port on which nothing listens.
 ///
-/// An app with a database or a folder that follows gets the invalid port 0. Older versions would run it without its data, so they must drop it.
+/// An app with a database gets the invalid port 0. Older versions would run it without its data, so they must drop it.
+/// One whose folder follows it gets another invalid port, for the versions that know databases, but no such folders.
 enum ImageAppEncoding {
     private static let unusedPort = TOMLNode.integer(Int64(Configuration.Container.outsidePorts.lowerBound - 1))
     private static let containerPortKey = "image_port"
 
     private static func placeholder(for fields: [String: TOMLNode]) -> TOMLNode? {
-        let hasSharedData = fields["database"] == .string("postgres") || fields["data"] == .string("follow")
-        return hasSharedData ? .integer(0) : fields["image"] == nil ? nil : unusedPort
+        if fields["data"] == .string("follow") { return .integer(65536) }
+        return fields["database"] == .string("postgres") ? .integer(0) : fields["image"] == nil ? nil : unusedPort
     }
 
     /// Returns the stored form of a setting's value.

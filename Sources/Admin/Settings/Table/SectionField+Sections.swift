@@ -99,7 +99,7 @@ extension SectionField<Configuration.App> {
             Self(
                 "data", \.storage, .choice,
                 help:
-                    "with `\"follow\"`, one Pi runs the app, and [its state folder moves with it](folders.md). A power cut can lose the last `data_interval`"
+                    "with `\"follow\"`, one Pi runs the app, and [its state folder moves with it](folders.md). A power cut can lose the changes since the last snapshot"
             ),
             Self(
                 "data_size", \.folderLimits.maxBytes, .size(64 << 20...1024 << 30),
@@ -109,7 +109,7 @@ extension SectionField<Configuration.App> {
                 help: "how often the other Pis get the changes of a folder that follows"),
             Self(
                 "home", \.home, .string(Element.parseHome), defaultDescription: "chosen by Bramble",
-                help: "the [home that has its data](postgres.md#linked-homes), if you have several"),
+                help: "the [home that has its data](data.md#linked-homes), if you have several"),
             Self(
                 "save_state", \.savesState, .boolean,
                 help: "whether [backups](backup.md#apps-state) include the state folders of a program that Bramble runs"

@@ -13,8 +13,12 @@ struct SharedDataRestore {
         guard !isWanted || !isBlank else { return [] }
         return SharedDataKind.allCases.compactMap { kind in
             guard let apps = dumps[kind]?.keys.sorted() else { return nil }
-            let (subject, fate) = ("the \(kind) of \(HumanFormat.list(apps))", kind == .folder ? "kept for download" : "lost")
-            return isWanted ? "This replaces \(subject). What was written since the backup is \(fate)." : "The restore leaves \(subject) alone."
+            let (subject, fate) = (
+                "the \(kind) of \(HumanFormat.list(apps))", kind == .folder ? "kept for download" : "lost"
+            )
+            return isWanted
+                ? "This replaces \(subject). What was written since the backup is \(fate)."
+                : "The restore leaves \(subject) alone."
         }
     }
 
@@ -25,7 +29,8 @@ struct SharedDataRestore {
             for (app, dump) in (dumps[kind] ?? [:]).sorted(by: { $0.key < $1.key }) {
                 reportStep("restoring the \(kind) of \(app)")
                 if let problem = await data.restore(app, fromFile: context.sites.store.filePath(of: dump)) {
-                    journal.notes.append("The \(kind) of \(app) isn't restored: \(problem). To try again, restore with --app-state.")
+                    journal.notes.append(
+                        "The \(kind) of \(app) isn't restored: \(problem). To try again, restore with --app-state.")
                 } else {
                     journal.done.append("The \(kind) of \(app) is restored.")
                 }

@@ -61,7 +61,8 @@ struct ClusterAdmin {
             present.filter { member in answers.contains { $0.node == member.id && $0.support.isReady } }.map(\.session))
         guard cluster.placement.voters.filter(ready.map(\.node).contains).min() == node.session.node else { return }
 
-        let config = EngineConfiguration.shared(isStrict: cluster.needsStrictMode)
+        let config = EngineConfiguration.shared(
+            isStrict: cluster.needsStrictMode || client.plan.startsStrict == true && cluster.databases == nil)
         if config != cluster.patroniConfig {
             try await client.put(config, at: DataCluster.patroniConfigKey, in: cluster)
         }

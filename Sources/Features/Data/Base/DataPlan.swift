@@ -7,8 +7,15 @@ internal import Wire
 
 /// What the nodes of a home must agree on before etcd runs. It is a job state, and each node keeps a copy beside its data.
 ///
-/// It is only written when the first app needs data, and when the owner forces a node to carry on.
+/// It is only written when the first app needs data, when the owner forces a node to carry on, and for a major upgrade.
 struct DataPlan: Codable, Hashable, Sendable {
+    /// The databases as they were at the last major upgrade.
+    struct Previous: Codable, Hashable, Sendable {
+        let generation: String
+        let major: Int
+        let primary: String
+    }
+
     /// Counts from 1.
     var number: Int
     /// Tells apart the plans that both sides of a split have made.
@@ -21,10 +28,20 @@ struct DataPlan: Codable, Hashable, Sendable {
     var major: Int
     /// All passwords and keys are derived from it.
     var secret: String
+    var previous: Previous?
+    /// True if the founder makes this generation's data from a dump of `previous`.
+    var isUpgrade: Bool?
+    /// True if the first commit already waits for a replica. A takeover can't promise that.
+    var startsStrict: Bool?
+    /// Why the generation before, an upgrade, was taken back by itself.
+    var failure: String?
 
     static let key = "data/plan"
     /// The key of the last generation whose etcd has run. After that, not even its founder may start another one.
     static let foundedKey = "data/founded"
+
+    /// The key of the last generation whose upgrade has ended.
+    static let upgradedKey = "data/upgraded"
 
     /// The key of the apps that have a database in this home. Unlike etcd, it can be read while the engines are stopped.
     static let databasesKey = "data/databases"
@@ -43,6 +60,23 @@ struct DataPlan: Codable, Hashable, Sendable {
     func successor(founder: NodeID, parent: String?) -> Self {
         var plan = self
         (plan.number, plan.nonce, plan.parent, plan.founder) = (number + 1, Self.random(bytes: 8), parent, "\(founder)")
+        (plan.isUpgrade, plan.startsStrict, plan.failure) = (nil, nil, nil)
+        return plan
+    }
+
+    /// Returns the plan with which the primary copies the databases into another major version.
+    func upgraded(to major: Int, founder: NodeID, isStrict: Bool) -> Self {
+        var plan = successor(founder: founder, parent: nil)
+        (plan.major, plan.isUpgrade, plan.startsStrict) = (major, true, isStrict)
+        plan.previous = Previous(generation: generation, major: self.major, primary: "\(founder)")
+        return plan
+    }
+
+    /// Returns the plan with which `founder` carries on with its data from before the last upgrade; nil without one.
+    func downgraded(founder: NodeID, failure: String? = nil) -> Self? {
+        guard let previous else { return nil }
+        var plan = successor(founder: founder, parent: previous.generation)
+        (plan.major, plan.previous, plan.failure, plan.startsStrict) = (previous.major, nil, failure, startsStrict)
         return plan
     }
 
@@ -63,6 +97,11 @@ struct DataPlan: Codable, Hashable, Sendable {
 
 extension SharedRecords {
     var dataPlan: DataPlan? { value(DataPlan.self, at: DataPlan.key) }
+    /// Whether the founder of a plan still copies the databases of the one before.
+    func isUpgrading(_ plan: DataPlan?) -> Bool {
+        plan?.isUpgrade == true && value(String.self, at: DataPlan.upgradedKey) != plan?.generation
+    }
+
     var databaseNames: [String] { value([String].self, at: DataPlan.databasesKey) ?? [] }
     var folderNames: [String] { value([String].self, at: DataPlan.foldersKey) ?? [] }
 }

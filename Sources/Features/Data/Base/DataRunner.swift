@@ -32,21 +32,28 @@ struct DataRunner: Sendable {
             group.addTask { await keepRecords() }
             group.addTask { await measureWear() }
             await context.repeatTask("members", state) { node throws(DataFailure) in
-                if let cluster = state.value.cluster { try await admin.step(in: cluster, node) }
+                guard var cluster = state.value.cluster else { return }
+                // With databases, only their primary may decide where the vote and the copies go.
+                if state.value.needsPostgres { cluster.placement.owners = [] }
+                try await admin.step(in: cluster, node)
             }
         }
     }
 
     /// Writes what the records lack. A worker with an older version deletes them, so that is only repeated once a minute.
     private func keepRecords() async {
-        var written: (hasCluster: Bool, at: Instant)?
+        var written: (progress: Bool?, at: Instant)?
         while await sleepUnlessCancelled(.seconds(1)) {
             guard let node = context.node.view.node, node.hasCurrentSettings, !node.hasUnsyncedPeers else { continue }
             let (state, now) = (state.value, MonotonicClock.now())
-            if let written, written.hasCluster == (state.cluster != nil), written.at.duration(to: now) < .seconds(60) {
+            let progress = state.cluster.map { $0.databases != nil }
+            if let written, written.progress == progress, written.at.duration(to: now) < .seconds(60) {
                 continue
             }
-            written = (state.cluster != nil, now)
+            written = (progress, now)
+            if progress == true, node.records.isUpgrading(plan) {
+                await context.node.setValue(plan.generation, at: DataPlan.upgradedKey)
+            }
             if node.records.dataPlan.map({ $0.secret == plan.secret && $0.number < plan.number }) ?? true {
                 await context.node.setValue(plan, at: DataPlan.key)
             }

@@ -13,7 +13,8 @@ struct DataServices: Sendable {
         var initial = DataState()
         initial.volumes = FolderVolume.stored
         for app in FolderVolume.followers {
-            initial.folders[app] = FolderState(role: FolderVolume(app: app).isOpen ? .owner(since: .zero) : .standby)
+            initial.folders[app] = FolderState(
+                role: FolderVolume(app: app).isOpen ? .owner(since: .zero) : .standby, follows: true)
         }
         (self.context, state) = (context, LatestValue(initial))
         streams = DataStream(context, state: state)

@@ -29,23 +29,29 @@ struct DataState: Equatable, Sendable {
     /// Why this node can't do its part, by the task that has failed.
     var problems: [String: String] = [:]
     var departure: Departure?
+    /// When that ends if the node is still there.
+    var departureEnd = Instant.zero
     var folders: [String: FolderState] = [:]
     /// The apps whose folder is being restored on this node.
     var staging: Set<String> = []
     /// The apps that had a volume on this node when their keeper last ended.
     var volumes: [String] = []
+    /// The kept generations that the owner has deleted, which `checkpoints` may still list.
+    var discarded: Set<String> = []
     var wear = WearMeter()
 
     /// The other generations of which this node has PostgreSQL's data, oldest first.
     var keptGenerations: [String] {
-        checkpoints.keys.filter { $0 != plan?.generation }.sorted { ($0.count, $0) < ($1.count, $1) }
+        checkpoints.keys.filter { $0 != plan?.generation && !discarded.contains($0) }.sorted {
+            ($0.count, $0) < ($1.count, $1)
+        }
     }
 
     /// Whether a node has a folder, the primary or the only vote, and one of `others` can take it. A change of the
     /// primary counts, too.
     func hasMovableRole(on node: NodeID, others: [NodeID], at now: Instant) -> Bool {
         guard let cluster = lastCluster else { return false }
-        if folders.values.contains(where: \.isMovable) { return true }
+        if folders.values.contains(where: { $0.isMovable || $0.role == .moving }) { return true }
         if needsPostgres {
             guard departure != .daemon else { return false }
             guard let primary else { return searchingSince.map { $0.duration(to: now) < .seconds(15) } == true }
@@ -55,7 +61,7 @@ struct DataState: Equatable, Sendable {
         }
         let placement = cluster.placement
         guard placement.copies.count == 2, placement.voters.contains(node) else { return false }
-        return placement.anchor.map(others.contains) == true || folders.values.contains { $0.role == .moving }
+        return placement.anchor.map(others.contains) == true
     }
 
     /// Takes a plan from the record or from the disk, unless it is an earlier generation of the current one.

@@ -18,8 +18,8 @@ final class DataStream: Sendable {
         case tar(String, FolderVersion.Name)
         /// The tar that a restore on that node has offered for an app.
         case offer(String)
-        /// A tar of PostgreSQL's files in a generation.
-        case generation(String)
+        /// A tar of PostgreSQL's files in the generations that the node keeps.
+        case keptDatabases
         /// Has an app's owner replace its folder with what a node responds. It has no output.
         case replace(String, with: Request, from: String)
     }
@@ -88,9 +88,8 @@ final class DataStream: Sendable {
             return try await HelperStream.read(try volume(app).command("send", id, parent), to: sink)
         case .tar(let app, let name):
             return try await HelperStream.read(try volume(app).command("pack", name), to: sink)
-        case .generation(let name):
-            guard state.value.keptGenerations.contains(name) else { return "that Pi doesn't keep this data" }
-            return try await HelperStream.read("pack \(name)", to: sink)
+        case .keptDatabases:
+            return try await HelperStream.read("pack " + state.value.keptGenerations.joined(separator: ","), to: sink)
         case .offer(let app):
             guard let path = offers.withLock({ $0[app] }) else { return "the restore has ended" }
             return try await HelperStream.read(file: path, to: sink)

@@ -20,7 +20,7 @@ struct DatabaseCommand: ParsableCommand {
             """,
         subcommands: [
             List.self, DatabaseShell.self, DatabaseDump.self, DatabaseImport.self, URL.self, Delete.self, Engines.self,
-            Force.self, Kept.self,
+            Force.self, Kept.self, DatabaseUpgrade.self,
         ],
         defaultSubcommand: List.self)
 
@@ -101,12 +101,29 @@ struct DatabaseCommand: ParsableCommand {
                   ssh root@pi-oak.local bramble database engines - < bramble.engines
                 """)
 
-        @Argument(help: "The .engines file of a release, or - for standard input.")
-        var file: String
+        @Argument(
+            help:
+                "The .engines file of a release, its URL, or - for standard input. Default: the release in update.from."
+        )
+        var file: String?
 
         @OptionGroup var daemon: DaemonOptions
 
         func run() throws {
+            let engines =
+                if let file, !file.hasPrefix("https://"), !file.hasPrefix("http://") { try upload(file) } else {
+                    try daemon.send(FetchEngines(url: file), timeout: FetchEngines.timeout)
+                }
+            Output.writeMessage(
+                "The nodes have PostgreSQL \(engines.postgres), Patroni \(engines.patroni) and etcd \(engines.etcd) for \(engines.processor)."
+            )
+            if let major = (try? daemon.client.status())?[.data]?.major, major < engines.major {
+                Output.writeMessage(
+                    "The databases stay with PostgreSQL \(major) until you run `bramble database upgrade`.")
+            }
+        }
+
+        private func upload(_ file: String) throws -> EngineVersions {
             let descriptor = try FileUpload.open(file)
             defer { close(descriptor) }
             do throws(PublishClient.Failure) {
@@ -114,9 +131,7 @@ struct DatabaseCommand: ParsableCommand {
                     try JSONCoding.decode(EngineUpload.Reply.self, from: $0.utf8)
                 }
                 guard let engines = reply.engines else { throw .failed(TerminalText.escape(reply.error ?? "")) }
-                Output.writeMessage(
-                    "The nodes have PostgreSQL \(engines.postgres), Patroni \(engines.patroni) and etcd \(engines.etcd) for \(engines.processor)."
-                )
+                return engines
             } catch {
                 throw error.report()
             }
@@ -147,7 +162,8 @@ struct DatabaseCommand: ParsableCommand {
         func run() throws {
             if !yes {
                 try confirm(
-                    "Changes that only the other Pis had will be lost. If one of them still runs, there will be two databases.",
+                    "Changes that only the other Pis had will be lost. If one of them still runs, the data will exist twice."
+                        + (empty ? " If no Pi that is on has a copy, the databases start empty." : ""),
                     "Are they off?")
             }
             let name = try daemon.send(ForceDatabases(empty: empty), timeout: .seconds(30))
@@ -159,21 +175,37 @@ struct DatabaseCommand: ParsableCommand {
 
     struct Kept: ParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "kept", abstract: "Write the earlier databases that a node keeps as a tar to standard output.",
+            commandName: "kept", abstract: "Download or delete the earlier databases that the nodes keep.",
             discussion: """
-                A node keeps its data when another one is forced to carry on without it. The tar has PostgreSQL's data \
-                directory, which a PostgreSQL of the same major version can open.
+                A node keeps its data after a major upgrade, and when another one is forced to carry on without it. The \
+                download is a tar of PostgreSQL's data directory, which a PostgreSQL of that major version can open.
 
                 EXAMPLES
                   sudo bramble database kept pi-oak > kept.tar
+                  sudo bramble database kept --delete
                 """)
 
-        @Argument(help: "The node's name or ID.")
-        var node: String
+        @Argument(help: "The name or ID of the node whose data goes to standard output.")
+        var node: String?
+
+        @Flag(name: .long, help: "Delete them on all nodes. After an upgrade, that ends the way back.")
+        var delete = false
+
+        @Flag(name: .shortAndLong, help: "Don't ask first. A script needs this.")
+        var yes = false
 
         @OptionGroup var daemon: DaemonOptions
 
-        func run() throws { try DataDownload(download: .databases(node: node)).print(from: daemon) }
+        func validate() throws {
+            guard delete == (node == nil) else { throw ValidationError("Write a node's name, or --delete.") }
+        }
+
+        func run() throws {
+            if let node { return try DataDownload(download: .databases(node: node)).print(from: daemon) }
+            if !yes { try confirm("The earlier databases on all Pis will be lost.", "Delete them?") }
+            let reply = try daemon.send(DeleteKeptDatabases(), timeout: DeleteKeptDatabases.timeout)
+            Output.writeMessage("\(reply.message ?? "Done").")
+        }
     }
 
     /// Unlike most questions, these must not count as answered in a script.

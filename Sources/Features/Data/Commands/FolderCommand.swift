@@ -41,7 +41,7 @@ struct FolderCommand: ParsableCommand {
             let all = try options.daemon.client.requireStatus()[.data]?.folders ?? []
             let folders = all.filter { app == nil || $0.app == app }
             let none =
-                "No folder follows \(app.map { TerminalText.escape($0) } ?? "an app"). Add data = \"follow\" to its settings."
+                "No folder follows \(app.map { TerminalText.escape($0) } ?? "an app"). That takes data = \"follow\" in an app's settings."
             let text = FolderTable(folders: folders, terminal: .detect(descriptor: STDOUT_FILENO)).text
             let failure =
                 folders.isEmpty

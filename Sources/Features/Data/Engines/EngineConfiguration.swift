@@ -110,7 +110,7 @@ struct EngineConfiguration {
             "tags": ["engines": .text(engines)], "watchdog": ["mode": "off"], "postgresql": postgres,
         ]
         // Without this section, Patroni never makes an empty database. It only copies the primary's.
-        if plan.parent == nil {
+        if plan.parent == nil, plan.isUpgrade != true {
             settings["bootstrap"] = ["initdb": [["encoding": "UTF8"], ["locale": "C.UTF-8"], "data-checksums"]]
         }
         return ConfigValue.table(settings).json

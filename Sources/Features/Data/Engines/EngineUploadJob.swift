@@ -1,7 +1,6 @@
 internal import ControlAPI
 internal import Dashboard
 internal import FeatureKit
-internal import Glibc
 internal import LinuxPlatform
 internal import Wire
 
@@ -60,18 +59,11 @@ struct EngineUploadJob: Job {
 
     /// Blocks.
     private func receive(_ call: Call) async throws -> EngineVersions {
-        let folder = try TemporaryFolder(forProcess: "bramble-engines")
-        let file = open(folder.filePath("engines"), O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
-        folder.remove()
-        defer { close(file) }
+        let file = try ScratchFile()
         var isSaved = true
         // A browser doesn't see a response before the end of its body.
-        try await call.readBody(limit: EngineStore.maxSize) {
-            isSaved = isSaved && write(file, $0, $0.count) == $0.count
-        }
-        guard isSaved, lseek(file, 0, SEEK_SET) == 0 else {
-            throw APIError(status: 507, code: "no_space", message: "This Pi has no room for the file. Free some space.")
-        }
-        do { return try await store.add(from: file) } catch { throw APIError.refused("\(error) Nothing was changed.") }
+        try await call.readBody(limit: EngineStore.maxSize) { isSaved = isSaved && file.append(Array($0)) }
+        guard isSaved else { throw APIError(status: 507, code: "no_space", message: ScratchFile.noRoom.description) }
+        do { return try await file.read(store.add) } catch { throw APIError.refused("\(error) Nothing was changed.") }
     }
 }

@@ -37,7 +37,7 @@ struct LocalEngines {
     private(set) var awaitsHandover = false
 
     /// For etcd's and PostgreSQL's logs, and an empty database.
-    private static let minSpace: UInt64 = 600_000_000
+    static let minSpace: UInt64 = 600_000_000
     private static let minMemory: UInt64 = 150_000_000
 
     init(store: EngineStore, logger: Logger) { (self.store, self.logger) = (store, logger) }
@@ -64,9 +64,11 @@ struct LocalEngines {
         }
         guard let engines = try await install(major: major) else { return nil }
         state.update { $0.hasEngines = true }
-        if !state.value.isReady, status.running.isEmpty,
-            plan.map({ status.hasData(of: .postgres, in: $0.generation) }) != true
-        {
+        let generations = [plan?.generation, plan?.parent, plan?.previous?.generation].compactMap { $0 }
+        let hasCopy = generations.contains {
+            status.hasData(of: .postgres, in: $0) || status.hasData(of: .etcd, in: $0)
+        }
+        if !state.value.isReady, status.running.isEmpty, !hasCopy {
             try requireResources()
         }
         state.update { $0.isReady = true }
@@ -88,7 +90,12 @@ struct LocalEngines {
     }
 
     private mutating func install(major: Int) async throws(DataFailure) -> EngineStore.Local? {
-        guard let release = store.release(of: major) else { return nil }
+        guard let release = store.release(of: major) else {
+            guard newest == nil, store.newestMajor != nil else { return newest }
+            throw DataFailure(
+                "The cluster lacks the engines with PostgreSQL \(major). Add them with `sudo bramble database engines FILE`."
+            )
+        }
         let installed = try await currentStatus().installed
         if let newest, newest.release == release, installed.contains(newest.file) { return newest }
         guard let local = await store.local(in: release) else {
@@ -148,6 +155,12 @@ struct LocalEngines {
         awaitsHandover = earlier != nil && turn == .afterHandover
         let file = turn == .now ? newest.file : earlier ?? newest.file
         try await reconcileEtcd(inputs, file: file, client: client)
+        if plan.isUpgrade == true, plan.founder == "\(inputs.node)", inputs.cluster?.databases == nil,
+            !status.hasData(of: .postgres, in: generation)
+        {
+            // The folders need the new etcd first.
+            return inputs.cluster?.patroniConfig == nil ? () : try await upgrade(inputs, to: file)
+        }
         // The data appears some time after a first start.
         if inputs.cluster?.servers[inputs.node]?.state == "running", !status.hasData(of: .postgres, in: generation) {
             self.status = nil
@@ -157,6 +170,32 @@ struct LocalEngines {
             cluster.etcdEngines[inputs.node] != tag
         {
             try? await client.put(tag, at: DataCluster.enginesPrefix + "\(inputs.node)", in: cluster)
+        }
+    }
+
+    /// Fills this generation with the data of the last. If that fails, the last one goes on, and nothing is lost.
+    private mutating func upgrade(_ inputs: Inputs, to file: ObjectID) async throws(DataFailure) {
+        guard let previous = inputs.plan.previous else { return }
+        do throws(DataFailure) {
+            guard let release = store.release(of: previous.major), let old = await store.local(in: release) else {
+                throw DataFailure(reason: "the old engines are gone")
+            }
+            if try await !currentStatus().installed.contains(old.file) {
+                try await DataHelper.install(old.file, from: store.context.sites.store)
+            }
+            status = nil
+            try await DataHelper.call(
+                "upgrade", previous.generation, "\(old.file)", inputs.plan.generation, "\(file)",
+                timeout: .seconds(43200))
+        } catch {
+            guard !Task.isCancelled else { return }
+            let text =
+                "The upgrade to PostgreSQL \(inputs.plan.major) has failed: \(error.reason). The databases go on as they were."
+            store.context.events.record(.app, text, level: .warning)
+            guard let plan = inputs.plan.downgraded(founder: inputs.node, failure: text),
+                await store.context.node.setValue(plan, at: DataPlan.key)
+            else { throw error }
+            _ = await sleepUnlessCancelled(.seconds(5))
         }
     }
 

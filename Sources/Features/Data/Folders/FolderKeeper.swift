@@ -5,6 +5,7 @@ internal import LinuxPlatform
 internal import Logging
 internal import Membership
 internal import NodeCore
+internal import Releases
 internal import ReverseProxy
 internal import Settings
 internal import Wire
@@ -14,14 +15,20 @@ struct FolderKeeper {
     private let app: String
     private let services: DataServices
     private let volume: FolderVolume
-    private var machine = FolderMachine(interval: .zero, maxBytes: 0)
-    /// The helper's last listing, and the count of changes that it includes; nil after a change.
-    private var listing: (copy: FolderCopy, changes: Int)?
-    /// The size that the volume was last asked for, and when to ask again if that has failed.
-    private var reserved: (bytes: UInt64, retry: Instant?)?
-    private var problems: (room: String?, step: String?)
+    private var machine = FolderMachine(interval: .zero)
+    private var maxBytes: UInt64 = 0
+    private var cache: VolumeCache
+    /// Why the last step has failed.
+    private var problem: String?
     private var backoff = Backoff(from: .seconds(1), to: .seconds(30))
     private var retryAt = Instant.zero
+    /// Each failed transfer wears the card. They count for one source.
+    private var fetching = (
+        source: NodeID?.none, backoff: Backoff(from: .seconds(1), to: .seconds(600)), retryAt: Instant.zero
+    )
+
+    /// Whether the helper has been told that the app follows.
+    private var follows = false
     /// Since when no node is known to run the app.
     private var ownerlessSince: Instant?
 
@@ -36,6 +43,7 @@ struct FolderKeeper {
 
     init(_ app: String, services: DataServices) {
         (self.app, self.services, volume) = (app, services, FolderVolume(app: app))
+        cache = VolumeCache(volume)
     }
 
     /// Runs until the task is cancelled. The app runs on then, for as long as the fence allows.
@@ -54,7 +62,7 @@ struct FolderKeeper {
                 if await !keeper.round() { await keeper.pause() }
             }
         }
-        update { $0 = FolderState(role: $0.role.map { _ in .standby }) }
+        update { $0 = FolderState(role: $0.role.map { _ in .standby }, follows: $0.follows) }
         let volumes = FolderVolume.stored
         services.state.update { ($0.volumes, $0.problems["folder \(app)"]) = (volumes, nil) }
     }
@@ -90,41 +98,52 @@ struct FolderKeeper {
         guard let node = context.node.view.node, !state.isReplacing,
             let settings = context.node.view.configuration.apps.first(where: { $0.name == app })?.folder
         else { return false }
-        (machine.interval, machine.maxBytes) = (settings.interval, UInt64(settings.maxBytes))
-        let view = await look(from: node)
+        (machine.interval, maxBytes) = (settings.interval, UInt64(settings.maxBytes))
+        guard let view = await look(from: node) else { return false }
         let now = MonotonicClock.now()
         let step =
             now < retryAt ? nil : machine.nextStep(in: view, at: now, time: WallClock.uncheckedMilliseconds / 1000)
         do throws(DataFailure) {
-            if state.role == nil, view.keys?.lease != nil || node.records.folderNames.contains(app) {
-                await drain()
-                do throws(DataFailure) { try await volume.call("follow") } catch {
-                    update { $0.role = nil }
-                    throw error
-                }
+            if !follows, now >= retryAt, view.keys?.lease != nil || node.records.folderNames.contains(app) {
+                if state.role == nil { await drain() }
+                // Without it, this node's copy gets no requests either.
+                publish(view, at: now)
+                try await volume.call("follow")
+                follows = true
+                update { $0.follows = true }
             }
-            if step == nil, now >= retryAt, view.own.live == nil { problems.step = nil }
+            if step == nil, now >= retryAt, view.own.live == nil { problem = nil }
             publish(view, at: now)
             guard let step, !state.isReplacing else { return false }
             return try await execute(step, in: view, node)
         } catch {
             guard !Task.isCancelled else { return false }
-            if problems.step != error.description {
+            if problem != error.description {
                 context.logger.error("the folder of \(app) has a problem: \(error)")
             }
-            (problems.step, retryAt) = (error.description, MonotonicClock.now().advanced(by: backoff.next()))
+            (problem, retryAt) = (error.description, MonotonicClock.now().advanced(by: backoff.next()))
             return false
         }
     }
 
     /// The order matters: this node's copy, then etcd, then the other copies.
-    private mutating func look(from node: NodeSnapshot) async -> FolderView {
+    private mutating func look(from node: NodeSnapshot) async -> FolderView? {
         let (id, placement) = (node.session.node, services.state.value.lastCluster?.placement ?? Placement())
-        var own = await list(isPlaced: placement.copies.contains(id))
-        (own.hasProgram, own.isRunning, own.isLeaving) = (volume.hasProgram, volume.isOpen, isLeaving(node))
-        own.problem = own.problem ?? problems.step ?? (own.freeBytes == nil ? problems.room : nil)
-        if services.state.value.hasEngines { update { $0.own = own } }
-        services.state.update { $0.problems["folder \(app)"] = own.problem ?? problems.room }
+        let (hasEngines, needsVolume) = (
+            services.state.value.hasEngines, placement.copies.contains(id) || hasChosenFolder
+        )
+        // The lease is still renewed after a failure.
+        guard
+            var own = hasEngines
+                ? await cache.copy(maxBytes: maxBytes, needsVolume: needsVolume, changes: state.changes)
+                : FolderCopy()
+        else { return nil }
+        let program = ProgramDirectory(
+            app, in: context.node.view.configuration.node.dataDirectory, store: context.sites.store)
+        (own.program, own.isRunning, own.isLeaving) = (program.current?.description, volume.isOpen, isLeaving(node))
+        own.problem = own.problem ?? problem ?? (own.freeBytes == nil ? cache.roomProblem : nil)
+        if hasEngines { update { $0.own = own } }
+        services.state.update { $0.problems["folder \(app)"] = own.problem ?? cache.roomProblem }
 
         var view = FolderView(
             node: id, keys: try? await services.leases(of: app)?.read(), placed: placement.preferredOwners(of: app))
@@ -146,31 +165,10 @@ struct FolderKeeper {
         return view
     }
 
-    private mutating func list(isPlaced: Bool) async -> FolderCopy {
-        guard services.state.value.hasEngines else { return FolderCopy() }
-        let (changes, now) = (state.changes, MonotonicClock.now())
-        // A node without a copy needs a volume if its own state folder is chosen.
-        let needsVolume =
-            isPlaced || listing?.copy.freeBytes != nil
-            || state.view?.election(isPatient: false) == .impossible && listing?.copy.hasLocal == true
-            || state.view.map { $0.keys?.record.choice == "\($0.node)" } == true
-        if needsVolume, reserved?.bytes != machine.maxBytes || reserved?.retry.map({ now >= $0 }) == true {
-            (reserved, listing, problems.room) = ((machine.maxBytes, nil), nil, nil)
-            do throws(DataFailure) { try await volume.call("reserve", machine.maxBytes) } catch {
-                reserved?.retry = now.advanced(by: .seconds(15))
-                problems.room = "The folder of \(app) can't be kept: \(error.reason)."
-            }
-        }
-        if let listing, listing.changes == changes { return listing.copy }
-        do throws(DataFailure) {
-            let copy = try await volume.list()
-            listing = (copy, changes)
-            return copy
-        } catch {
-            reserved = reserved.map { ($0.bytes, $0.retry ?? now.advanced(by: .seconds(15))) }
-            listing = (FolderCopy(problem: "The folder of \(app) can't be read: \(error.reason)."), changes)
-            return listing?.copy ?? FolderCopy()
-        }
+    /// A node without a copy needs a volume, too, if its own state folder is to count.
+    private var hasChosenFolder: Bool {
+        guard let view = state.view else { return false }
+        return view.keys?.record.choice == "\(view.node)" || state.election == .impossible && view.own.hasLocal
     }
 
     private mutating func publish(_ view: FolderView, at now: Instant) {
@@ -204,9 +202,9 @@ struct FolderKeeper {
                 guard let lease = keys.lease, await leases.renew(lease) else { return false }
                 try await volume.call("start")
                 return true
-            case .open(let epoch, .snapshot(let base)): try await volume.call("open", epoch, base, machine.maxBytes)
+            case .open(let epoch, .snapshot(let base)): try await volume.call("open", epoch, base, maxBytes)
             case .open(let epoch, let source):
-                try await volume.call("open", epoch, source == .local ? "local" : "empty", machine.maxBytes)
+                try await volume.call("open", epoch, source == .local ? "local" : "empty", maxBytes)
             case .snapshot(let previous):
                 try await volume.call("snapshot", view.own.nextSnapshot(at: time), previous)
                 if case let names = context.node.records.folderNames, !names.contains(app) {
@@ -216,26 +214,44 @@ struct FolderKeeper {
                 if state.role?.isOwner == true { await drain() }
                 try await volume.call("seal", view.own.nextSnapshot(at: time, isFinal: true))
             case .fetch(let snapshot, let parent, let source):
-                let request = DataStream.Request.snapshot(app, snapshot, parent: parent)
-                try await services.streams.copy(request, from: source, to: volume.command("receive", snapshot))
+                guard try await fetch(snapshot, parent: parent, from: source) else { return false }
             case .keep(let snapshot, let base): try await volume.call("keep", snapshot, base)
             case .drop(let snapshot, let forRoom):
-                listing = nil
+                cache.invalidate()
                 return (try? await volume.call("drop", snapshot, forRoom ? "wait" : nil)) != nil
             }
         } catch {
-            listing = nil
-            guard !error.isFromSource else {
-                retryAt = MonotonicClock.now().advanced(by: .seconds(1))
-                return false
-            }
+            cache.invalidate()
             // Another node may be able to go on.
             if case .open = step { await release(keys.lease) }
             if step == .seal, !volume.isOpen { await release(state.lease) }
             throw DataFailure("The folder of \(app) can't be \(step.participle): \(error.reason).")
         }
-        (listing, problems.step) = (nil, nil)
+        problem = nil
+        cache.invalidate()
         backoff.reset()
+        return true
+    }
+
+    private mutating func fetch(_ snapshot: SnapshotID, parent: SnapshotID?, from source: NodeID)
+        async throws(DataFailure) -> Bool
+    {
+        if source != fetching.source {
+            (fetching.source, fetching.retryAt) = (source, .zero)
+            fetching.backoff.reset()
+        }
+        guard MonotonicClock.now() >= fetching.retryAt else { return false }
+        do throws(DataFailure) {
+            try await services.streams.copy(
+                .snapshot(app, snapshot, parent: parent), from: source, to: volume.command("receive", snapshot, parent))
+        } catch {
+            let delay = fetching.backoff.next()
+            fetching.retryAt = MonotonicClock.now().advanced(by: delay)
+            // A source that has just died is no problem of this node.
+            guard error.isFromSource, delay < .seconds(30) else { throw error }
+            return false
+        }
+        fetching.source = nil
         return true
     }
 
@@ -263,10 +279,13 @@ struct FolderKeeper {
 
     private func report(_ loss: FolderRecord.Loss?, after previous: String?, _ node: NodeSnapshot) {
         if let loss {
-            context.events.record(.app, "\(app) has moved here. \(loss.text(node))", level: .warning)
+            context.events.record(
+                .app, "\(app) has moved to \(node.name(of: node.session.node)). \(loss.text(node))", level: .warning)
         } else if let previous = previous.flatMap({ NodeID($0) }), previous != node.session.node {
             context.events.record(
-                .app, "\(app) has moved here from \(node.name(of: previous)), with all its data.", level: .info)
+                .app,
+                "\(app) has moved from \(node.name(of: previous)) to \(node.name(of: node.session.node)), with all its data.",
+                level: .info)
         }
     }
 }

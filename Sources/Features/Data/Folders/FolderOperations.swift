@@ -88,7 +88,11 @@ struct FolderOperations: Sendable {
 
     private func view(of app: String) throws(Refusal) -> FolderView {
         guard let view = state.value.folders[app]?.view else {
-            throw Refusal("no folder follows an app of this name here. `bramble folder list` shows them")
+            let isUnused = context.node.records.folderNames.contains(app)
+            throw Refusal(
+                isUnused
+                    ? "no app uses this folder now. To get at it, give an app of this name data = \"follow\" again"
+                    : "no folder follows this app. `bramble folder list` shows the folders")
         }
         return view
     }
@@ -107,6 +111,7 @@ struct FolderOperations: Sendable {
         guard let id = NodeID(try NodeLookup.find(request.node, among: members.map(NodeLookup.Candidate.init))),
             view.copies[id] != nil
         else { throw Refusal("that Pi doesn't answer. Nothing was changed") }
+        if view.copies[id]?.isLocalTooLarge == true { throw Refusal(FolderReporter.tooLarge(request.app)) }
         guard let leases = services.leases(of: request.app), let keys = try? await leases.read() else {
             throw Refusal("too few Pis are on. `bramble folder list` says what to do. Nothing was changed")
         }

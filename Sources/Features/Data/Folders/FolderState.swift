@@ -15,6 +15,8 @@ package enum FolderRole: Equatable, Sendable {
 struct FolderState: Equatable, Sendable {
     /// Nil until the app follows on this node. It may still run with the node's own state folder then.
     var role: FolderRole?
+    /// Whether systemd knows that. Until then, the app must not be started.
+    var follows = false
     /// What this node answers to the others; nil until it has looked.
     var own: FolderCopy?
     var view: FolderView?

@@ -25,8 +25,11 @@ struct FolderVersion: Equatable, Sendable {
     let node: NodeID
     let name: Name
 
-    /// What people type: 8 hexadecimal digits.
-    var id: String { DataPlan.hexadecimal(SHA256.hash(data: Array("\(node) \(name)".utf8)).prefix(4)) }
+    /// What people type: 8 hexadecimal digits. A snapshot has the same on all nodes.
+    var id: String {
+        let text = if case .snapshot = name { "\(name)" } else { "\(node) \(name)" }
+        return DataPlan.hexadecimal(SHA256.hash(data: Array(text.utf8)).prefix(4))
+    }
 }
 
 extension FolderView {

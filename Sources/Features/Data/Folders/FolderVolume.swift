@@ -19,8 +19,6 @@ struct FolderVolume: Sendable {
 
     /// Whether the fence lets the app use the live folder.
     var isOpen: Bool { access("/run/bramble-data/\(app).leased", F_OK) == 0 }
-    /// Whether systemd has been asked to run the app.
-    var hasProgram: Bool { access("/run/bramble-apps/\(app).env", F_OK) == 0 }
 
     /// Returns a command's line.
     func command(_ verb: String, _ arguments: (any CustomStringConvertible)?...) -> String { line(verb, arguments) }
@@ -34,14 +32,17 @@ struct FolderVolume: Sendable {
         (["folder", verb, app] + arguments.compactMap { $0?.description }).joined(separator: " ")
     }
 
-    func list() async throws(DataFailure) -> FolderCopy {
+    /// - Parameter maxBytes: The size limit.
+    func list(maxBytes: UInt64 = .max) async throws(DataFailure) -> FolderCopy {
         var copy = FolderCopy()
         for line in try await DataHelper.call(command("list")) {
             let words = line.split(separator: " ").map(String.init) + ["", ""]
             let snapshots = [SnapshotID(words[1])].compactMap { $0 }
             switch words[0] {
-            case "local": copy.hasLocal = true
-            case "free": copy.freeBytes = UInt64(words[1])
+            case "local":
+                (copy.hasLocal, copy.localBytes) = (true, UInt64(words[1]))
+                copy.isLocalTooLarge = copy.localBytes ?? 0 >= maxBytes
+            case "free": (copy.freeBytes, copy.volumeBytes) = (UInt64(words[1]), UInt64(words[2]) ?? 0)
             case "live": (copy.live, copy.bytes) = (Epoch(words[1]), UInt64(words[2]))
             case "lineage": copy.lineage += snapshots
             case "snapshot": copy.snapshots += snapshots

@@ -12,15 +12,24 @@ struct FolderCopy: Codable, Hashable, Sendable {
     var kept: [SnapshotID] = []
     /// Whether the node's own state folder has files.
     var hasLocal = false
+    /// The size of that folder while the node has no snapshot, and whether that exceeds the limit.
+    var localBytes: UInt64?
+    var isLocalTooLarge = false
     /// The room in the volume; nil if the node has none, or can't read it.
     var freeBytes: UInt64?
-    var hasProgram = false
+    /// The size of the volume, which lags behind the setting if the card has no room.
+    var volumeBytes: UInt64 = 0
+    /// The release of the app that it would start; nil for none.
+    var program: String?
     /// Whether the app has the folder.
     var isRunning = false
     /// Whether the node is drained, or about to stop.
     var isLeaving = false
     /// Why its last step has failed.
     var problem: String?
+
+    /// Whether snapshots have to make room. The folder may take about half of the volume. After a failure, all of that may be needed.
+    var needsRoom: Bool { freeBytes.map { $0 < volumeBytes / (problem == nil ? 5 : 2) } == true }
 
     var newest: SnapshotID? { snapshots.last }
 

@@ -35,8 +35,6 @@ struct FolderMachine {
 
     /// The time between snapshots.
     var interval: Duration
-    /// The folder's size limit.
-    var maxBytes: UInt64
 
     private var vacantSince: Instant?
     private var lastSnapshot: Instant?
@@ -54,7 +52,7 @@ struct FolderMachine {
     /// How long the app may be stopped for a successor to fetch the final snapshot.
     static let maxHandover = Duration.seconds(60)
 
-    init(interval: Duration, maxBytes: UInt64) { (self.interval, self.maxBytes) = (interval, maxBytes) }
+    init(interval: Duration) { self.interval = interval }
 
     /// The result of the election; nil while the lease is taken, or unknown.
     func election(in view: FolderView, at now: Instant) -> FolderView.Election? {
@@ -68,6 +66,7 @@ struct FolderMachine {
         vacantSince = view.keys != nil && view.keys?.lease == nil ? vacantSince ?? now : nil
         guard let keys = view.keys, view.own.freeBytes != nil else { return nil }
         let (own, epoch) = (view.own, keys.lease?.node == view.node ? keys.lease?.epoch : nil)
+        if own.problem != nil, let step = prune(view, at: now) { return step }
         if let live = own.live, live != epoch || own.newest?.epoch == live && own.newest?.isFinal == true {
             return .seal
         }
@@ -77,7 +76,8 @@ struct FolderMachine {
             return setAside(in: view) ?? prune(view, at: now) ?? fetch(in: view)
         }
         var record = keys.record
-        if let base = own.newest, !base.isFinal || record.owner != nil && base.epoch.revision <= record.revision {
+        if own.newest == nil { record.loss = nil }
+        if let base = own.newest, record.owner == nil ? !base.isFinal : !record.endsWith(base) {
             record.loss = .init(node: record.owner, base: base, time: time)
         }
         (record.owner, record.revision) = ("\(view.node)", keys.revision)
@@ -151,10 +151,15 @@ struct FolderMachine {
 
     private mutating func prune(_ view: FolderView, at now: Instant) -> Step? {
         let own = view.own
-        let needsRoom = own.freeBytes ?? 0 < maxBytes / 2
-        guard view.owner != nil, let oldest = needsRoom ? own.snapshots.dropLast().first : own.expired.first else {
-            return nil
+        let needsRoom = own.needsRoom
+        // A copy's newest snapshot is the parent of its next transfer. And the last one of an epoch may have to be kept.
+        let needed = view.copies.values.compactMap(\.newest)
+        let oldest = (needsRoom ? own.snapshots : own.expired).first { snapshot in
+            !needed.contains(snapshot)
+                && (view.owner?.continues(snapshot) == true
+                    || snapshot != own.snapshots.last { $0.epoch == snapshot.epoch })
         }
+        guard let oldest else { return nil }
         // A snapshot can't be deleted while it is being sent.
         if let lastDrop, lastDrop.snapshot == oldest, lastDrop.at.duration(to: now) < interval { return nil }
         lastDrop = (oldest, now)

@@ -19,6 +19,11 @@ struct FolderRecord: Codable, Hashable, Sendable {
     /// The node whose copy counts, whatever it has. The owner of the cluster chooses it.
     var choice: String?
     var loss: Loss?
+
+    /// Whether a snapshot has all that the last owner has written.
+    func endsWith(_ snapshot: SnapshotID) -> Bool {
+        owner != nil && snapshot.isFinal && snapshot.epoch.revision > revision
+    }
 }
 
 /// What a majority of etcd has confirmed about a folder.
@@ -77,7 +82,7 @@ struct FolderView: Equatable, Sendable {
     var shouldLeave: Bool { own.isLeaving || own.problem != nil || !placed.contains(node) }
 
     /// The other nodes that could take the folder over now.
-    var successors: [FolderCopy] { candidates.filter { $0.hasProgram || !own.hasProgram } }
+    var successors: [FolderCopy] { candidates.filter { own.program == nil || $0.program == own.program } }
 
     /// The same, and those that still get the app's program.
     var candidates: [FolderCopy] {
@@ -97,19 +102,23 @@ struct FolderView: Equatable, Sendable {
     /// - Parameter isPatient: Whether to wait for nodes that are silent, or have yet to seal their live folder.
     func election(isPatient: Bool) -> Election {
         let able = copies.filter { $0.value.freeBytes != nil }
-        if isPatient, hasSilentNode || copies.values.contains(where: { $0.live != nil }) { return .pending }
+        // Nothing is newer than the final snapshot of the last lease.
+        let isComplete = able.values.contains { copy in copy.newest.map { keys?.record.endsWith($0) == true } == true }
+        if isPatient, !isComplete, hasSilentNode || copies.values.contains(where: { $0.live != nil }) {
+            return .pending
+        }
         if let choice = keys?.record.choice.flatMap({ NodeID($0) }) {
-            return able[choice] == nil ? .outdated : .node(choice)
+            return able[choice]?.isLocalTooLarge == false ? .node(choice) : .outdated
         }
         if !exists, copies.values.allSatisfy({ $0.newest == nil }) {
             let used = copies.filter(\.value.hasLocal).keys
             if used.count > 1 || used.count == 1 && (hasAbsentNode || hasSilentNode) { return .ambiguous }
-            if let only = used.first { return able[only] == nil ? .impossible : .node(only) }
+            if let only = used.first { return able[only]?.isLocalTooLarge == false ? .node(only) : .impossible }
         }
         let newest = able.values.compactMap(\.newest).max()
         func rank(_ node: NodeID, _ copy: FolderCopy) -> (Int, Int, Int, NodeID) {
             let isFit = !copy.isLeaving && copy.problem == nil && placed.contains(node)
-            return (isFit ? 0 : 1, copy.hasProgram ? 0 : 1, placed.firstIndex(of: node) ?? .max, node)
+            return (isFit ? 0 : 1, copy.program == nil ? 1 : 0, placed.firstIndex(of: node) ?? .max, node)
         }
         guard
             let best = able.filter({ $0.value.newest == newest }).min(by: {

@@ -39,12 +39,14 @@ struct DataReporter {
         if let cluster = state.lastCluster, state.needsPostgres {
             status.failover =
                 cluster.isStrict ? .automatic : cluster.placement.copies.count > 1 ? .manual : DataStatus.Failover.none
-            status.note = status.failover?.text
+
             status.copies = cluster.placement.copies.map(copy(on:)).sorted { $0.name < $1.name }
+            if !status.copies.contains(where: { $0.state == .down }) { status.note = status.failover?.text }
         }
         status.problem = problem
+        (status.generation, status.major, status.upgradeFailure) = (plan?.generation, plan?.major, plan?.failure)
         status.needsEngines = hasEngines ? nil : true
-        status.canForce = state.isStuck(at: now) ? true : nil
+        status.canForce = state.isStuck(at: now) && !isUpgrading ? true : nil
         return status
     }
 
@@ -67,6 +69,8 @@ struct DataReporter {
     private var unusedFolders: [String] {
         Set(node.records.folderNames + state.volumes).subtracting(home.usedFolders).sorted()
     }
+
+    private var isUpgrading: Bool { node.records.isUpgrading(plan) }
 
     /// Whether `problem` needs the owner.
     private var isLasting: Bool { !hasEngines || plan == nil && !node.hasMajority || state.isStuck(at: now) }
@@ -95,6 +99,10 @@ struct DataReporter {
             return node.hasMajority
                 ? "The Pis get the database engines ready."
                 : "The first start needs more than half of the Pis. Switch the others on, or forget those that are gone for good."
+        }
+        if isUpgrading, let plan {
+            return
+                "\(NodeID(plan.founder).map(node.name(of:)) ?? "A Pi") copies the databases into PostgreSQL \(plan.major). If that Pi is gone, go back: `sudo bramble database upgrade --back`."
         }
         guard state.isStuck(at: now) else { return "A Pi is about to start or take over." }
         return
@@ -126,9 +134,12 @@ struct DataReporter {
         }
         if let plan, !state.keptGenerations.isEmpty, plan.founder != "\(node.session.node)" || state.primary != nil {
             let folders = HumanFormat.list(state.keptGenerations.map { "\(DataHelper.folder)/\($0)" })
+            let reason =
+                state.keptGenerations == [plan.previous?.generation]
+                ? "They are the way back from the upgrade" : "They may have changes that the databases lack"
             let message =
-                "Another Pi was forced to carry on without it. Its earlier data may have changes that the databases lack, and is kept in \(folders). "
-                + "To download it: `sudo bramble database kept \(node.name(of: node.session.node)) > kept.tar`."
+                "\(reason), and are in \(folders). To download them: `sudo bramble database kept \(node.name(of: node.session.node)) > kept.tar`. "
+                + "To delete them: `sudo bramble database kept --delete`."
             conditions.append(node.condition(.databaseKept, message))
         }
         if case let unused = status.databases.filter({ $0.unused == true }).map({ TerminalText.escape($0.app) }),
@@ -184,5 +195,5 @@ extension Condition.Code {
 }
 
 extension Fix.Page {
-    fileprivate static let databases = Self("databases", "Show the databases", "database list")
+    static let databases = Self("databases", "Show the apps' data", "database list")
 }

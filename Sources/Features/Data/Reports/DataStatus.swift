@@ -54,6 +54,11 @@ struct DataStatus: Codable, Hashable, Sendable {
     var databases: [Database] = []
     /// Nil if no folder follows an app.
     var folders: [FolderStatus]?
+    /// The name of the databases' generation, and their major version of PostgreSQL.
+    var generation: String?
+    var major: Int?
+    /// Why the last major upgrade was taken back.
+    var upgradeFailure: String?
     /// The text for `failover`.
     var note: String?
     /// Why no database takes writes, and what to do.
@@ -64,7 +69,8 @@ struct DataStatus: Codable, Hashable, Sendable {
     var canForce: Bool?
 
     enum CodingKeys: String, CodingKey {
-        case failover, copies, databases, folders, note, problem
+        case failover, copies, databases, folders, generation, major, note, problem
+        case upgradeFailure = "upgrade_failure"
         case needsEngines = "needs_engines"
         case canForce = "can_force"
     }

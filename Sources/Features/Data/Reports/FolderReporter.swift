@@ -43,10 +43,17 @@ struct FolderReporter {
         return status
     }
 
+    static func tooLarge(_ app: String) -> String {
+        "Its folder is larger than its limit, so it doesn't follow yet. Raise that: `sudo bramble config set app.\(app).data_size SIZE`."
+    }
+
     private var interval: UInt64 { UInt64(settings.interval.components.seconds) }
 
     private var note: String? {
-        let loss = "That can lose the changes of the last \(HumanFormat.duration(seconds: interval))."
+        let loss =
+            "That can lose the changes of the last \(interval == 60 ? "minute" : HumanFormat.duration(seconds: interval))."
+        // The promise only holds while all copies are there.
+        guard let view = state.view, view.placed.allSatisfy({ view.copies[$0]?.newest != nil }) else { return nil }
         return failover.map {
             switch $0 {
             case .automatic:
@@ -64,10 +71,12 @@ struct FolderReporter {
             view.copies[id].map { copy in
                 if copy.isRunning { return .owner }
                 guard copy.newest != nil else { return view.owner != nil ? .behind : copy.hasLocal ? .local : .empty }
-                let hasProgram = copy.hasProgram || view.owner?.hasProgram != true
+                let hasProgram = view.owner?.program.map { $0 == copy.program } ?? true
                 return copy.newest == newest && hasProgram && self.state.election != .outdated ? .current : .behind
             } ?? .down
-        return .init(node: "\(id)", name: node.name(of: id), state: state, time: view.copies[id]?.newest?.time)
+        return .init(
+            node: "\(id)", name: node.name(of: id), state: state, time: view.copies[id]?.newest?.time,
+            bytes: state == .local ? view.copies[id]?.localBytes : nil)
     }
 
     private var problem: String? {
@@ -81,6 +90,7 @@ struct FolderReporter {
                 "No Pi that is on has a recent copy of its folder. Switch \(last.map(node.name(of:)) ?? "the others") on. "
                 + "Or go on with an older copy: \(command)."
         case .impossible:
+            if state.view?.copies.values.contains(where: \.isLocalTooLarge) == true { return Self.tooLarge(app) }
             let reason = state.view?.copies.sorted { $0.key < $1.key }.compactMap(\.value.problem).first
             return reason.map { TerminalText.escape($0) } ?? "The Pis make room for its folder."
         default: return state.view?.owner?.isRunning == true ? nil : "A Pi is about to start it."
@@ -96,7 +106,8 @@ struct FolderReporter {
             let isLasting =
                 outage?.isLasting
                 ?? (state.role == .standby && state.view?.keys != nil
-                    || state.election == .impossible && state.own?.problem != nil)
+                    || state.election == .impossible
+                        && state.view?.copies.values.contains { $0.problem != nil || $0.isLocalTooLarge } == true)
             return isLasting ? [Condition(.folderDown, app, message: problem)] : []
         }
         guard let view = state.view, let owner = view.owner else { return [] }
@@ -127,12 +138,14 @@ struct FolderReporter {
                     "It has \(HumanFormat.size(bytes)). At its limit, the app can't store more. Raise that: \(raise).")
         }
         let crowded =
-            state.view?.copies.filter { !$0.value.kept.isEmpty && $0.value.freeBytes ?? .max < limit / 4 } ?? [:]
+            state.view?.copies.filter { !$0.value.kept.isEmpty && $0.value.needsRoom } ?? [:]
         guard !crowded.isEmpty else { return nil }
         let names = HumanFormat.list(crowded.keys.map(node.name(of:)).sorted())
         return Condition(
             .folderFull, app,
-            message: "The versions that are kept on \(names) take its room. Delete some, or raise the limit: \(raise).")
+            message:
+                "The versions that are kept on \(names) take the room for its snapshots. Delete some, or raise the limit: \(raise)."
+        )
     }
 
     private func lost(_ view: FolderView) -> Condition? {
@@ -146,7 +159,7 @@ struct FolderReporter {
         let names = Set(status.versions.filter { $0.kind == .kept }.map(\.name)).sorted()
         guard !names.isEmpty else { return nil }
         let message =
-            "It has changes that the app has gone on without, and is on \(HumanFormat.list(names)). Download it if you need them, "
+            "It has changes that the app no longer has, and is on \(HumanFormat.list(names)). Download it if you need them, "
             + "and then delete it: `bramble folder list \(app)`."
         return Condition(.folderKept, app, message: message)
     }
@@ -154,10 +167,11 @@ struct FolderReporter {
 
 extension FolderRecord.Loss {
     func text(_ snapshot: NodeSnapshot) -> String {
-        let former = node.flatMap { NodeID($0) }.map(snapshot.name(of:)) ?? "the Pi that ran it"
+        let former =
+            snapshot.knownMembers.first { "\($0.id)" == node }.map { snapshot.name(of: $0.id) } ?? "the Pi that ran it"
         return
-            "It goes on with its folder of \(DateText.format(base.time)). If it made changes after that, only \(former) has them, "
-            + "and keeps them for you to download."
+            "It goes on with its folder of \(DateText.format(base.time)). If it made changes after that, only \(former) has them. "
+            + "A Pi keeps such changes for you to download."
     }
 }
 
@@ -175,9 +189,9 @@ extension Condition.Code {
         "folder_lost", .advice, .folders, "The app % may have lost its last changes", of: .app, traits: .notice)
     static let folderKept = Self(
         "folder_kept", .advice, .folders, "An earlier folder of % is kept", of: .app, traits: .notice)
-    static let folderUnused = Self("folder_unused", .advice, .folders, "A folder is no longer used")
+    static let folderUnused = Self("folder_unused", .advice, .databases, "A folder is no longer used")
 }
 
 extension Fix.Page {
-    fileprivate static let folders = Self("databases", "Show the folders", "folder list")
+    fileprivate static let folders = Self("apps", "Show the folder", "folder list")
 }

@@ -16,6 +16,8 @@ struct FolderStatus: Codable, Hashable, Sendable {
         let state: State
         /// The time of its newest snapshot, in seconds since 1970.
         let time: UInt64?
+        /// The size of its own state folder, until the app follows.
+        let bytes: UInt64?
     }
 
     /// What the app can go back to.

@@ -19,7 +19,10 @@ struct FolderTable {
             return [
                 StyledText("  " + TerminalText.escape(folder.app)),
                 StyledText(folder.bytes == nil ? "-" : size.joined()),
-                place ?? (folder.unused == true ? StyledText("unused") : StyledText("none", .warning)),
+                place
+                    ?? (folder.unused == true
+                        ? StyledText("unused")
+                        : StyledText(folder.needsChoice == true ? "your choice" : "none", .warning)),
             ]
         }
     }
@@ -43,7 +46,7 @@ struct FolderTable {
                 case .owner: StyledText("runs the app", .success)
                 case .current: StyledText("up to date", .success)
                 case .behind: StyledText("behind", .warning)
-                case .local: StyledText("has its own folder")
+                case .local: StyledText("has its own folder" + (copy.bytes.map { ", " + HumanFormat.size($0) } ?? ""))
                 case .empty: StyledText("has no files")
                 case .down: StyledText("down", .error)
                 }

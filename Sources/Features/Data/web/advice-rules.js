@@ -6,8 +6,10 @@ export const advice = {
     databases: ["#/databases", "the Data page"],
   },
   rules: [
+    ["database kept"],
+    ["database upgrade"],
     ["database force", "databases", "Take over"],
     ["database", "databases"],
-    ["folder", "databases"],
+    ["folder", "apps"],
   ],
 };

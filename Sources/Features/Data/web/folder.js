@@ -8,7 +8,7 @@ import { href } from "../../router.js";
 import { session } from "../../session.js";
 import { badge, button, card, confirmDialog, format, h, meter, notice, row, table, toast } from "../../ui/index.js";
 
-/** @typedef {{node: string, name: string, state: keyof typeof states, time?: number}} Copy */
+/** @typedef {{node: string, name: string, state: keyof typeof states, time?: number, bytes?: number}} Copy */
 /** @typedef {{id: string, kind: "snapshot" | "kept" | "local", name: string, time?: number}} Version */
 /**
  * @typedef {{
@@ -42,7 +42,7 @@ const describe = ({ kind, name }) => ({ snapshot: "Snapshot", kept: `Kept on ${n
 const follow = (app) =>
   confirmDialog({
     title: `Let the data of ${app} follow it?`,
-    text: "One Pi runs the app, and the others get its changes once a minute. If that Pi fails, another takes over. That can lose the changes of the last minute. If several Pis have files, you choose which count, and the others are kept.",
+    text: "One Pi runs the app, and the others get its changes once a minute. If that Pi fails, another takes over. That can lose the changes of the last minute, or of up to ten while a large one is on its way. If several Pis have files, you choose which count, and the others are kept.",
     confirm: "Let it follow",
     action: () => saveSettings({ edits: [{ path: `${entryPath("app", app)}.data`, value: "follow" }] }),
   });
@@ -87,7 +87,7 @@ const copyTable = ({ app, copies, needs_choice: needsChoice }) =>
     key: ({ node }) => node,
     columns: [
       { title: "Pi", cell: ({ name }) => h("strong", null, name) },
-      { title: "State", cell: ({ state }) => badge(states[state][0], states[state][1]) },
+      { title: "State", cell: ({ state, bytes }) => badge(states[state][0] + (bytes === undefined ? "" : `, ${format.bytes(bytes)}`), states[state][1]) },
       { title: "Last snapshot", cell: ({ time }) => when(time) },
       { title: "", cell: (copy) => needsChoice && session.isAdmin && copy.state !== "down" && button("Use this one", { small: true, onclick: () => choose(app, copy) }) },
     ],
@@ -109,7 +109,7 @@ const versionTable = ({ app, problem }, versions, label) =>
           row(
             downloadButton(app, version),
             !problem && button("Go back", { small: true, onclick: () => restore(app, version) }),
-            !problem && version.kind !== "snapshot" && button("Delete", { small: true, onclick: () => remove(app, version) }),
+            version.kind !== "snapshot" && button("Delete", { small: true, onclick: () => remove(app, version) }),
           ),
       },
     ],

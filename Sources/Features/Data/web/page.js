@@ -105,7 +105,7 @@ export function show({ root, signal }) {
       pageHeader("Data", { text: "Databases and folders that survive the loss of a Pi." }),
       !status && loadingState(),
       status && !data && card({ key: "none" }, emptyState({ icon: "archive", title: "No app has such data", text, actions: button("Show the apps", { href: href("apps") }) })),
-      data && !data.needs_engines && (data.problem || data.note) && copyCard(data),
+      data && !data.needs_engines && (data.problem || data.copies.length > 0) && copyCard(data),
       data && data.databases.length > 0 && databaseCard(data),
       data?.folders && folderCard(data.folders),
       data && session.isAdmin && engines(!!data.needs_engines),

@@ -4,7 +4,7 @@ internal import Settings
 internal import Wire
 
 /// `[update] from`: one node of the home looks for a new version every day, and may start the update.
-final class UpdateFeedJob: Job {
+final class UpdateFeedJob: Job, UpdateFeedSource {
     private let context: any FeatureContext
     private let bundles: BundleService
     private let updates: UpdateJob
@@ -15,6 +15,8 @@ final class UpdateFeedJob: Job {
         (self.bundles, self.updates) = (bundles, updates)
         (self.context, settings) = (context, LatestValue(context.node.view.configuration.update))
     }
+
+    var feedURL: String { settings.value.feedURL }
 
     var subscriptions: [SettingsSubscription] { [SettingsSubscription(to: \.update) { self.settings.publish($0) }] }
 
@@ -38,7 +40,10 @@ final class UpdateFeedJob: Job {
 
     func conditions(_ view: NodeView, at now: Instant) -> [Condition] {
         guard let report = UpdateFeedReport(view) else { return [] }
-        guard !isCard, !report.hasCards else { return report.conditions }
+        // The engines for the apps' data come from there, too.
+        guard !isCard, !report.hasCards, !view.configuration.apps.contains(where: \.hasSharedData) else {
+            return report.conditions
+        }
         let message =
             "update.from does nothing, because no node that is running is a card with two system slots. A node with the "
             + "package gets its updates from apt."

@@ -3,13 +3,13 @@
 #   follow APP                      from now on, the app only runs while `fence` does
 #   unfollow APP                    it runs with this node's own state folder again
 #   reserve APP BYTES               makes or enlarges the volume, and sets the folder's size limit
-#   list APP                        prints "local", "free BYTES", "live EPOCH BYTES", "lineage ID", "snapshot ID" and "kept ID"
+#   list APP                        prints "local [BYTES]", "free BYTES TOTAL", "live EPOCH BYTES", "lineage ID", "snapshot ID" and "kept ID"
 #   open APP EPOCH SOURCE BYTES     makes the live folder from a snapshot, from `local` or `empty`
 #   start APP                       starts the fence and the app
 #   snapshot APP ID [PREVIOUS]      takes a snapshot, unless nothing has changed since PREVIOUS
 #   seal APP ID                     stops the app, and turns the live folder into a snapshot
 #   send APP ID [PARENT]            prints a snapshot as a btrfs stream. The last line is padded to 512 bytes
-#   receive APP ID                  stores the stream that follows
+#   receive APP ID [PARENT]         stores the stream that follows
 #   keep APP ID [BASE]              sets a snapshot aside. One that is equal to BASE is deleted instead
 #   drop APP VERSION [wait]         deletes a snapshot, kept-ID or `local`. With `wait`, its room is free afterwards
 #   pack APP VERSION                prints a snapshot, kept-ID, `live` or `local` as a tar. The last line is padded to 512 bytes
@@ -70,7 +70,17 @@ in_local() {
     unshare --mount sh -c '! mountpoint --quiet "$0" || umount --lazy "$0"; cd "$0" && exec "$@"' "$state" "$@"
 }
 
-stop_app() { systemctl stop "bramble-app@$app" "bramble-folder@$app"; }
+local_size() { { in_local du --summarize --block-size=1 --one-file-system . 2>/dev/null || true; } | cut -f 1; }
+
+stop_app() {
+    # systemd doesn't stop a unit that a backup has frozen.
+    systemctl thaw "bramble-app@$app" 2>/dev/null || true
+    # Both would wait for a daemon that is stopping, and that waits for this.
+    for unit in app folder; do systemctl stop --job-mode=ignore-dependencies "bramble-$unit@$app"; done
+}
+
+# A received stream can have links in their place, which root must not follow.
+require_layout() { [[ -d $1/data && ! -L $1/data && -f $1/lineage && ! -L $1/lineage && ! -L $1 ]] || fail "the snapshot is malformed"; }
 
 start_app() {
     # run-apps writes this file for each app that is to run.
@@ -78,10 +88,9 @@ start_app() {
 }
 
 folder_follow() {
-    [ ! -e "$marker" ] || return 0
-    touch "$marker"
+    [ -e "$marker" ] || touch "$marker"
     sync "$folders"
-    stop_app
+    [ -e "$runtime/$app.leased" ] || stop_app
 }
 
 folder_unfollow() {
@@ -125,11 +134,14 @@ folder_reserve() {
 
 folder_list() {
     local path name
-    [ ! -d "$state" ] || [ -z "$(in_local find . -xdev -type f -print -quit)" ] || echo local
+    [ ! -e "$image" ] || enter_volume
+    if [ -d "$state" ] && [ "$(in_local find . -xdev -type f -print -quit 2>/dev/null)" ]; then
+        # The size only matters before the first snapshot.
+        echo "local $(compgen -G "$volume/snapshots/[0-9]*" >/dev/null || local_size)"
+    fi
     [ -e "$image" ] || return 0
-    enter_volume
     find_live
-    echo "free $(available .)"
+    echo "free $(available .) $(stat --format=%s "$image")"
     if [ "$live" ]; then
         echo "live ${live#live-} $(property "$live" 'Usage referenced')"
         tail -n 200 "$live/lineage" | sed 's/^/lineage /'
@@ -150,6 +162,7 @@ stage_empty() {
 
 stage_snapshot() {
     require_snapshot "$1"
+    require_layout "snapshots/$1"
     drop_subvolume staged
     btrfs subvolume snapshot "snapshots/$1" staged
     btrfs qgroup limit none staged
@@ -172,7 +185,7 @@ folder_open() {
         empty) stage_empty ;;
         local)
             stop_app
-            (($(in_local du --summarize --block-size=1 --one-file-system . | cut -f 1) < $3)) ||
+            (($(local_size) < $3)) ||
                 fail "this Pi's folder is larger than the app's data_size. Raise that"
             stage_empty
             cp --archive --one-file-system --no-target-directory "$state" staged/data
@@ -224,12 +237,15 @@ folder_send() {
 folder_receive() {
     local partial
     require_snapshot "$1"
+    require_snapshot "${2:-$1}"
     lock_folder
     enter_volume
     for partial in receiving-*; do drop_subvolume "snapshots/${partial#receiving-}" && rm "$partial"; done
     [ ! -e "snapshots/$1" ] || fail "this Pi has that snapshot already"
+    # A snapshot that this node has taken has the folder's limit of that time, and would pass it on.
+    [ -z "$2" ] || btrfs qgroup limit none "0/$(property "snapshots/$2" 'Subvolume ID')" .
     touch "receiving-$1"
-    btrfs receive -e --chroot snapshots
+    btrfs receive -e --chroot snapshots || { drop_subvolume "snapshots/$1" && exit 1; }
     [[ $(property "snapshots/$1" Flags) = readonly ]] || fail "the snapshot is incomplete"
     sync --file-system .
     rm "receiving-$1"
@@ -275,6 +291,7 @@ folder_pack() {
     fi
     require_version "$1"
     enter_volume
+    require_layout "snapshots/$1"
     cd "snapshots/$1/data"
     "${tar[@]}"
 }
@@ -303,7 +320,7 @@ folder_replace() {
     (($(property staged 'Usage referenced') < $2)) || { drop_subvolume staged && fail "it is larger than the app's data_size. Raise that"; }
     cp "$live/lineage" staged/lineage
     stop_app
-    btrfs subvolume snapshot -r "$live" "snapshots/kept-$1"
+    [ -z "$(find "$live/data" -type f -print -quit)" ] || btrfs subvolume snapshot -r "$live" "snapshots/kept-$1"
     drop_subvolume "$live"
     activate "$live" "$2"
 }
