@@ -122,7 +122,7 @@ function folderCard(folder, needsPage) {
   const actions = needsPage ? button("Open the page Data", { small: true, href: href("databases") }) : bytes !== undefined && session.isAdmin && downloadButton(app);
   return card(
     { key: "folder", icon: "archive", title: "Folder", text: home ? `It is in the home ${home}.` : note, actions },
-    problem && !["folder_down", "folder_choice"].some((code) => isReported(code, app)) && notice("neutral", advice(problem)),
+    problem && !isReported("folder_down", app) && notice("neutral", advice(problem)),
     bytes !== undefined && limit && [h("p", { class: "quiet" }, `${format.bytes(bytes)} of ${format.bytes(limit)}`), meter(bytes / limit, { label: "Size of the folder" })],
     copies.length > 0 && copyTable(folder),
     kept.length > 0 && versionTable(folder, kept, "Versions that are kept"),
