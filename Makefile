@@ -18,7 +18,7 @@ LAB       = $(AS_ROOT) env BRAMBLE="$(abspath $(or $(BRAMBLE),$(DEBUG)))" $(if $
 SOURCES  := Package.swift Sources Tests
 
 .PHONY: help setup setup-run setup-lab setup-tools setup-bench setup-cross setup-deb setup-image setup-dist setup-qemu setup-system setup-here build program release run smoke test test-all pictures reference unit scenarios simulate simulate-failover simulate-update fuzz \
-        lab conformance test-slow test-homes test-dashboard test-deploy test-update test-soak test-year test-mixed cross test-cross deb engines image image-base dist dist-github dist-publish test-dist card-test card-test-old system-test bench-web bench-profile bench-instructions bench-balance bench-publish bench-settings bench-alerts bench-mirror bench-images bench-homes bench-dashboard bench-failover bench-failover-stress bench-membership lint format clean
+        lab conformance test-slow test-homes test-dashboard test-deploy test-update test-soak test-year test-mixed cross test-cross deb engines image image-base dist dist-github dist-publish test-dist card-test card-test-old system-test bench-web bench-profile bench-instructions bench-balance bench-publish bench-settings bench-alerts bench-mirror bench-images bench-databases bench-homes bench-dashboard bench-failover bench-failover-stress bench-membership lint format clean
 
 help: ## list what can be made
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-22s %s\n", $$1, $$2}' Makefile
@@ -209,7 +209,7 @@ test-cross: setup-cross setup-run ## the cross build, and its program, for arm64
 deb: setup-deb cross ## a Debian package for nodes: .build/arm64/bramble_…_arm64.deb (ARCH=amd64)
 	@$(FOR_ARCH) BRAMBLE_KEYRING="$$($(SIGNING_KEY) trusted)" image/deb/make
 
-engines: setup-image ## PostgreSQL, Patroni and etcd for the apps' databases: .build/arm64/bramble-…-arm64.engines (ARCH=amd64)
+engines: setup-image ## PostgreSQL, Patroni, etcd and btrfs-progs for the apps' data: .build/arm64/bramble-…-arm64.engines (ARCH=amd64)
 	@$(FOR_ARCH) BRAMBLE_SIGNING_KEY="$$($(SIGNING_KEY))" image/engines/make
 
 # What goes onto a copy of the image: from make's command line alone, for somebody's environment may have a KEY of its own.
@@ -321,6 +321,10 @@ bench-images: setup-bench setup-system $(MEASURED) ## a container image on three
 	@.ci/setup bench-images
 	@BINARY="$(abspath $(or $(BRAMBLE),$(RELEASE)))" Tests/run here machines-here
 	@exec $(AS_ROOT) env SYSTEM=here $(BENCH) Tests/System/bench_images.py
+
+bench-databases: setup-bench setup-system $(MEASURED) ## an app's database on three machines: failover, pgbench and idle cost, beside Patroni with HAProxy, 20 minutes
+	@BINARY="$(abspath $(or $(BRAMBLE),$(RELEASE)))" Tests/run here machines-here
+	@exec $(AS_ROOT) env SYSTEM=here $(BENCH) Tests/System/bench_databases.py
 
 bench-homes: setup-bench $(MEASURED) ## two linked homes: failover, copies beside rsync, an idle link, 15 minutes (SHORT=1, ONLY="page copy idle failover")
 	@exec $(BENCH) -m bench.homes $(if $(SHORT),--short) $(if $(ONLY),--only $(ONLY))
