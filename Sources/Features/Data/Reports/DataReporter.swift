@@ -105,6 +105,11 @@ struct DataReporter {
                 "\(NodeID(plan.founder).map(node.name(of:)) ?? "A Pi") copies the databases into PostgreSQL \(plan.major). If that Pi is gone, go back: `sudo bramble database upgrade --back`."
         }
         guard state.isStuck(at: now) else { return "A Pi is about to start or take over." }
+        guard node.knownMembers.contains(where: { !$0.state.isPresent }) else {
+            return
+                "All Pis are on, but the engines haven't started. On a slow Pi, that takes some minutes. `journalctl -u 'bramble-engine-*'` "
+                + "shows their log. If the Pis with the data were replaced, carry on without them: `sudo bramble database force`."
+        }
         return
             "Too few Pis with a copy are on, so none can tell whether it has the latest data. Switch the others on. If they are "
             + "gone, carry on without them: `sudo bramble database force`."

@@ -180,13 +180,13 @@ extension Condition.Code {
         "folder_down", .outage, .folders, "The app % lacks its folder", of: .app,
         recovery: "The app % has its folder again")
     static let folderChoice = Self(
-        "folder_choice", .risk, .folders, "The app % needs you to choose its folder", of: .app, delay: 10)
+        "folder_choice", .risk, .folders, "Choose a folder for the app %", of: .app, delay: 10)
     static let folderDegraded = Self(
         "folder_degraded", .risk, .folders, "The folder of % lacks a copy", of: .app, delay: 10, traits: .noLight,
         causes: [.nodeGone])
     static let folderFull = Self("folder_full", .risk, .folders, "The folder of % is nearly full", of: .app)
     static let folderLost = Self(
-        "folder_lost", .advice, .folders, "The app % may have lost its last changes", of: .app, traits: .notice)
+        "folder_lost", .advice, .folders, "% may have lost its last changes", of: .app, traits: .notice)
     static let folderKept = Self(
         "folder_kept", .advice, .folders, "An earlier folder of % is kept", of: .app, traits: .notice)
     static let folderUnused = Self("folder_unused", .advice, .databases, "A folder is no longer used")

@@ -17,8 +17,8 @@ public enum StrandedConnections {
                 $0.peer.ip == ip && ports.contains($0.peer.port)
             }
         }
-        guard let loopback = FloatingAddresses.loopbackIndex, try !clients().isEmpty,
-            try !InterfaceList.current().contains(where: { $0.addresses.contains { $0.ip == ip } })
+        guard let loopback = FloatingAddresses.loopbackIndex, try clients().isEmpty == false,
+            try InterfaceList.current().flatMap(\.addresses).allSatisfy({ $0.ip != ip })
         else { return }
         let (family, addresses, injector) = (ip.isIPv4 ? "ip" : "ip6", try FloatingAddresses(), try TCPInjector())
         let own = "\(family) saddr \(ip) \(family) daddr \(ip)"
