@@ -330,7 +330,7 @@ let tests: [Target] = [
         dependencies: ["Apps", "CTestStartup", "FeatureKit", "Settings", "Releases", "Balancing", "Wire"],
         path: "Tests/Features/AppsTests", swiftSettings: standard),
     .testTarget(
-        name: "AppDataTests", dependencies: ["AppData", "CTestStartup", "ControlAPI", "Wire"],
+        name: "AppDataTests", dependencies: ["AppData", "Alerting", "CTestStartup", "ControlAPI", "Wire"],
         path: "Tests/Features/AppDataTests", swiftSettings: standard),
     .testTarget(
         name: "ContainersTests",

@@ -10,10 +10,11 @@ from dhcp import Dnsmasq
 from guest import Bench
 from harness.dashboard import PASSWORD, browser, expect
 from harness.dashboard_uploads import drop, make_folder
-from test_card_images import PATIENCE, switch_on
 
 pytestmark = pytest.mark.card
 
+# Emulation makes the engines start tens of times slower.
+PATIENCE = 3600
 # It adds a request's path to a file, and answers with all of them.
 PROGRAM = rb"""#!/usr/bin/perl
 use IO::Socket::INET;
@@ -26,6 +27,13 @@ while (my $client = $server->accept) {
     print $client "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: ${\length $book}\r\n\r\n$book";
 }
 """
+
+
+def switch_on(guests):
+    for guest in guests:
+        guest.start(memory=1024)
+    for guest in guests:
+        guest.boot(BOOT)
 
 
 @pytest.mark.longest(2 * PATIENCE)

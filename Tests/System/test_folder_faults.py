@@ -157,6 +157,7 @@ def test_no_node_starts_without_a_copy_until_the_owner_says_so(deb):
 
         site.bramble("folder", "choose", "book", site.first.name)
         site.rack.wait_until(lambda: book.post("3"), "it starts anew", 60)
+        site.wait_for_condition("folder_degraded", old.name)
         site.power_on(old)
         book.wait_copies()
         assert book.rows() == {3}

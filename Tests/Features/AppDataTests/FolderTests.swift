@@ -1,3 +1,4 @@
+import Alerting
 import ControlAPI
 import Testing
 import Wire
@@ -97,6 +98,7 @@ private func copy(_ numbers: UInt32..., hasLocal: Bool = false) -> FolderCopy {
         #expect(meter.excess == nil)
         write(1000, hours: 24)
         #expect(meter.excess == 24_000_000_000)
+        #expect(meter.advice?.code == .cardWear)
         meter.add(count: 0)
         #expect(meter.excess == nil)
     }

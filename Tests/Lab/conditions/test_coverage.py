@@ -21,6 +21,7 @@ CODES = declared_codes()
 WITH_ROW = {row.code for row in FAULTS.values()} | {row.advice for row in WORKING.values() if row.advice}
 UNIT_TESTS = (
     "Daemon/BrambleDaemonTests/Conditions",
+    "Features/AppDataTests",
     "Features/BackupRestoreTests",
     "Features/DNSSimulationTests",
     "Features/HomeLinkingTests",

@@ -162,11 +162,7 @@ struct DataReporter {
                 + "To get at it, let the data of an app with that name follow again. Or delete it: `sudo bramble folder delete APP`."
             conditions.append(Condition(.folderUnused, message: message))
         }
-        if let bytes = state.wear.excess {
-            let message =
-                "It writes about \(HumanFormat.size(bytes)) a day. That wears an ordinary SD card out. Use one that is made for constant writing, or an SSD."
-            conditions.append(node.condition(.cardWear, message))
-        }
+        if let advice = state.wear.advice { conditions.append(node.condition(advice.code, advice.message)) }
         return conditions + folders.flatMap(\.conditions) + home.apps.compactMap(homeless)
     }
 
@@ -178,6 +174,15 @@ struct DataReporter {
         return Condition(
             .databaseHome, app.name,
             message: "\(cause) Choose where its data lives: `sudo bramble config set app.\(app.name).home NAME`.")
+    }
+}
+
+extension WearMeter {
+    var advice: (code: Condition.Code, message: String)? {
+        excess.map {
+            let remedy = "That wears an ordinary SD card out. Use one that is made for constant writing, or an SSD."
+            return (.cardWear, "It writes about \(HumanFormat.size($0)) a day. \(remedy)")
+        }
     }
 }
 
