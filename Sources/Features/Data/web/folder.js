@@ -132,8 +132,8 @@ function folderCard(folder, needsPage) {
 
 /** @type {import("../../extensions.js").Extension["appCards"]} */
 export const appCards = (status, app, exists) => {
-  const { folders = [], needs_engines: needsEngines, can_force: canForce } = status.data ?? {};
-  const folder = folders.find((/** @type {Folder} */ it) => it.app === app && !it.unused);
+  const { folders, needs_engines: needsEngines, can_force: canForce } = status.data ?? {};
+  const folder = folders?.find((/** @type {Folder} */ it) => it.app === app && !it.unused);
   if (folder) return folderCard(folder, needsEngines || canForce);
   const volumes = status.images?.find((/** @type {{app: string}} */ image) => image.app === app)?.volumes ?? [];
   if (!exists || volumes.length === 0) return;
