@@ -7,10 +7,7 @@ from databases import data_site
 from folders import Book
 from stored_data import FOLDER
 
-pytestmark = [
-    pytest.mark.promise(7),
-    pytest.mark.parametrize("path", sorted(FOLDER.iterdir()), ids=lambda path: path.name),
-]
+pytestmark = pytest.mark.parametrize("path", sorted(FOLDER.iterdir()), ids=lambda path: path.name)
 
 
 def unpack(site, path, folder):

@@ -33,7 +33,10 @@ enum AppStatusBuilder {
             let host = AppSite.host(of: route.name)
             let release = node.site.hosts.first { $0.site == host }?.current?.edition.release
             let fullNodes = node.site.nodes.filter { release.map($0.lacksSpace) == true }.map(\.node)
-            let upstreams = app.visibleUpstreams(in: node).filter { $0.state.problem != .standby }.map { upstream in
+            // Without an owner, the nodes on standby are those that a rollout waits for.
+            let visible = app.visibleUpstreams(in: node)
+            let hasOwner = visible.contains { ![.standby, .nodeUnreachable].contains($0.state.problem) }
+            let upstreams = visible.filter { !hasOwner || $0.state.problem != .standby }.map { upstream in
                 let upstreamState = upstream.state
                 var status = AppStatus.Upstream(
                     node: "\(upstreamState.node)", name: names[upstreamState.node] ?? upstreamState.node.short,
@@ -46,7 +49,7 @@ enum AppStatusBuilder {
                 status.release = shortID(program?.release)
                 let lacksSpace = fullNodes.contains(upstreamState.node) && program?.release != release?.prefix
                 status.failedRelease = shortID(lacksSpace ? release?.prefix : program?.failedRelease)
-                if upstreamState.problem == .starting { status.isRestarting = true }
+                if upstreamState.problem?.isPlanned == true { status.isRestarting = true }
                 if program?.restart == .failed { status.hasRejectedSettings = true }
                 if program?.restart == .inProgress { status.isRestarting = true }
                 status.setTraffic(apps.totals[UpstreamKey(app: route.name, node: upstreamState.node)])
