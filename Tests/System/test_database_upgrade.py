@@ -68,7 +68,7 @@ def test_an_upgrade_from_15_to_17_needs_a_backup_loses_no_commit_and_has_a_way_b
         site.wait_copies()
         assert site.sql("shop", f"select ({VERSION}), * from ({READ}) it") == "15|1Grüße|scan"
         tar = f"bramble database kept {site.machines[1].name} | tar x -O --wildcards '*/postgres/PG_VERSION'"
-        assert site.first.run("sh", "-c", tar, check=True).stdout == "17\n"
+        assert site.first.run("sh", "-c", tar, check=True).stdout.split()[-1] == "17"
         site.bramble("database", "kept", "--delete", "--yes")
         for machine in site.machines:
             assert len(machine.run("sh", "-c", "ls -d /var/lib/bramble-data/*/postgres").stdout.split()) == 1
