@@ -179,7 +179,7 @@ package final class DataJob: HandoverJob {
 
     private func pursue(_ goal: FolderGoal) async {
         switch goal {
-        case .follow(let app): await FolderKeeper(app, services: services).run()
+        case .follow(let app): await FolderController(app, services: services).run()
         case .unfollow(let app):
             while state.value.folders[app]?.role != nil, (try? await FolderVolume(app: app).call("unfollow")) == nil {
                 guard await sleepUnlessCancelled(.seconds(5)) else { return }

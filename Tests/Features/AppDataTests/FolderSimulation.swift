@@ -3,7 +3,7 @@ import Wire
 
 @testable import AppData
 
-/// Three nodes that run `FolderMachine` as `FolderKeeper` does, with a model of etcd, the fence and the volumes.
+/// Three nodes that run `FolderMachine` as `FolderController` does, with a model of etcd, the fence and the volumes.
 ///
 /// A tick is a second. A node reads etcd, asks its peers and executes its step in separate ticks at random, so it acts on
 /// stale views, and can fail in between.

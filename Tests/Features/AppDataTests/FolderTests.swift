@@ -46,13 +46,13 @@ private func copy(_ numbers: UInt32..., hasLocal: Bool = false) -> FolderCopy {
     @Test func theOwnerChoosesAmongSeveralOwnFolders() {
         var view = FolderView(
             node: a, keys: FolderKeys(), copies: [a: copy(), b: copy(hasLocal: true)], placed: [a, b, c])
-        #expect(view.election(isPatient: false) == .node(b))
+        #expect(view.election(waitsForPeers: false) == .node(b))
         view.hasAbsentNode = true
-        #expect(view.election(isPatient: false) == .ambiguous)
+        #expect(view.election(waitsForPeers: false) == .ambiguous)
         (view.hasAbsentNode, view.copies[c]) = (false, copy(hasLocal: true))
-        #expect(view.election(isPatient: false) == .ambiguous)
+        #expect(view.election(waitsForPeers: false) == .ambiguous)
         view.keys?.record.choice = "\(c)"
-        #expect(view.election(isPatient: false) == .node(c))
+        #expect(view.election(waitsForPeers: false) == .node(c))
     }
 
     @Test func copiesThatLagForTenMinutesNoLongerTakeOver() {
@@ -69,9 +69,9 @@ private func copy(_ numbers: UInt32..., hasLocal: Bool = false) -> FolderCopy {
         #expect(step(at: 600) == .record(FolderRecord(floor: snapshot(2))))
 
         (view.node, view.copies[a], view.keys!.lease) = (b, nil, nil)
-        #expect(view.election(isPatient: false) == .node(b))
+        #expect(view.election(waitsForPeers: false) == .node(b))
         view.keys?.record.floor = snapshot(2)
-        #expect(view.election(isPatient: false) == .outdated)
+        #expect(view.election(waitsForPeers: false) == .outdated)
     }
 
     @Test func onlyAFullVolumeDropsHistoryAndNeverTheParentOfATransfer() {

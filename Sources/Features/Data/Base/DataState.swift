@@ -34,7 +34,7 @@ struct DataState: Equatable, Sendable {
     var folders: [String: FolderState] = [:]
     /// The apps whose folder is being restored on this node.
     var staging: Set<String> = []
-    /// The apps that had a volume on this node when their keeper last ended.
+    /// The apps that had a volume on this node when their controller last ended.
     var volumes: [String] = []
     /// The kept generations that the owner has deleted, which `checkpoints` may still list.
     var discarded: Set<String> = []

@@ -4,7 +4,7 @@ internal import NodeCore
 internal import Settings
 internal import Wire
 
-/// Replaces the live folder on its owner, and keeps what it had. The keeper then starts the app again.
+/// Replaces the live folder on its owner, and keeps what it had. The controller then starts the app again.
 struct FolderReplacement {
     let volume: FolderVolume
     let context: any FeatureContext
@@ -48,7 +48,7 @@ struct FolderReplacement {
             }
         }
         context.apps.recheck(app)
-        await FolderKeeper.waitForRequests(to: app, context)
+        await FolderController.waitForRequests(to: app, context)
         guard let kept = try await volume.list().nextSnapshot(at: WallClock.uncheckedMilliseconds / 1000) else {
             throw DataFailure(reason: "it has just moved to another Pi")
         }

@@ -11,7 +11,7 @@ package enum FolderRole: Equatable, Sendable {
     package var isOwner: Bool { if case .owner = self { true } else { false } }
 }
 
-/// What this node knows about one folder. Its `FolderKeeper` writes it.
+/// What this node knows about one folder. Its `FolderController` writes it.
 struct FolderState: Equatable, Sendable {
     /// Nil until the app follows on this node. It may still run with the node's own state folder then.
     var role: FolderRole?
@@ -24,7 +24,7 @@ struct FolderState: Equatable, Sendable {
     var election: FolderView.Election?
     /// The lease that this node renews.
     var lease: FolderKeys.Lease?
-    /// Counts the changes of the volume and the record that the keeper hasn't made itself.
+    /// Counts the changes of the volume and the record that the controller hasn't made itself.
     var changes = 0
     /// Whether a restore has stopped the app, or is about to.
     var isReplacing = false

@@ -34,14 +34,14 @@ struct FolderVersion: Equatable, Sendable {
 
 extension FolderView {
     /// The node whose snapshots are the folder's history: its owner, or else the one with the newest.
-    private var historian: NodeID? {
+    private var historyNode: NodeID? {
         owner != nil
             ? keys?.lease?.node : copies.compactMap { node, copy in copy.newest.map { ($0, node) } }.max(by: <)?.1
     }
 
     /// The snapshots, newest first, and then what the nodes keep.
     var versions: [FolderVersion] {
-        let history = historian.map { node in
+        let history = historyNode.map { node in
             (copies[node]?.snapshots ?? []).map { FolderVersion(node: node, name: .snapshot($0)) }
         }
         return (history ?? []).reversed()
@@ -54,7 +54,7 @@ extension FolderView {
 
     /// The latest state of the folder that can be reached.
     var current: FolderVersion? {
-        historian.flatMap { node in
+        historyNode.flatMap { node in
             (owner == nil ? copies[node]?.newest.map(FolderVersion.Name.snapshot) : .live).map {
                 FolderVersion(node: node, name: $0)
             }

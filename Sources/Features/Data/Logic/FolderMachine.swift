@@ -40,7 +40,7 @@ struct FolderMachine {
     private var lastSnapshot: Instant?
     private var lastDrop: (snapshot: SnapshotID, at: Instant)?
     /// The oldest snapshot that no other node has, and when this node first saw it.
-    private var unspread: (snapshot: SnapshotID, since: Instant)?
+    private var unreplicated: (snapshot: SnapshotID, since: Instant)?
     /// The snapshot that a successor needs before the app stops; nil inside until it is taken.
     private var handover: SnapshotID??
     private var sealedAt: Instant?
@@ -48,7 +48,7 @@ struct FolderMachine {
     /// How long the other copies may lack a snapshot, and still take over by themselves.
     static let maxLag = Duration.seconds(600)
     /// How long an election waits for a node that is present.
-    static let patience = Duration.seconds(10)
+    static let electionTimeout = Duration.seconds(10)
     /// How long the app may be stopped for a successor to fetch the final snapshot.
     static let maxHandover = Duration.seconds(60)
 
@@ -57,7 +57,7 @@ struct FolderMachine {
     /// The result of the election; nil while the lease is taken, or unknown.
     func election(in view: FolderView, at now: Instant) -> FolderView.Election? {
         guard view.keys != nil, view.keys?.lease == nil else { return nil }
-        return view.election(isPatient: (vacantSince ?? now).duration(to: now) < Self.patience)
+        return view.election(waitsForPeers: (vacantSince ?? now).duration(to: now) < Self.electionTimeout)
     }
 
     /// Returns the next step; nil if none is due. The caller executes it, and calls again with a new view.
@@ -71,7 +71,7 @@ struct FolderMachine {
             return .seal
         }
         if let epoch { return lead(epoch, keys.record, view, at: now) }
-        (lastSnapshot, unspread, handover, sealedAt) = (nil, nil, nil, nil)
+        (lastSnapshot, unreplicated, handover, sealedAt) = (nil, nil, nil, nil)
         guard election(in: view, at: now) == .node(view.node) else {
             return setAside(in: view) ?? prune(view, at: now) ?? fetch(in: view)
         }
@@ -127,14 +127,14 @@ struct FolderMachine {
         guard let floor = record.floor, record.choice == nil, own.live == nil || own.continues(floor) else {
             return own.newest
         }
-        let spread = view.copies.filter { $0.key != view.node }.compactMap(\.value.newest).filter {
+        let replicated = view.copies.filter { $0.key != view.node }.compactMap(\.value.newest).filter {
             $0.epoch == own.newest?.epoch
         }.max()
-        if let spread, spread > floor { return spread }
-        if unspread.map({ $0.snapshot <= floor }) ?? true {
-            unspread = own.snapshots.first { $0 > floor }.map { ($0, now) }
+        if let replicated, replicated > floor { return replicated }
+        if unreplicated.map({ $0.snapshot <= floor }) ?? true {
+            unreplicated = own.snapshots.first { $0 > floor }.map { ($0, now) }
         }
-        return unspread.map { $0.since.duration(to: now) >= Self.maxLag } == true ? own.newest : nil
+        return unreplicated.map { $0.since.duration(to: now) >= Self.maxLag } == true ? own.newest : nil
     }
 
     /// Of the snapshots that the owner has gone on without, the last one of each epoch is kept.

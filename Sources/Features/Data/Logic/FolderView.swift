@@ -99,12 +99,12 @@ struct FolderView: Equatable, Sendable {
     }
 
     /// Nodes with different views may elect different ones. etcd then grants the lease to only one.
-    /// - Parameter isPatient: Whether to wait for nodes that are silent, or have yet to seal their live folder.
-    func election(isPatient: Bool) -> Election {
+    /// - Parameter waitsForPeers: Whether to wait for nodes that are silent, or have yet to seal their live folder.
+    func election(waitsForPeers: Bool) -> Election {
         let able = copies.filter { $0.value.freeBytes != nil }
         // Nothing is newer than the final snapshot of the last lease.
         let isComplete = able.values.contains { copy in copy.newest.map { keys?.record.endsWith($0) == true } == true }
-        if isPatient, !isComplete, hasSilentNode || copies.values.contains(where: { $0.live != nil }) {
+        if waitsForPeers, !isComplete, hasSilentNode || copies.values.contains(where: { $0.live != nil }) {
             return .pending
         }
         if let choice = keys?.record.choice.flatMap({ NodeID($0) }) {

@@ -11,7 +11,7 @@ internal import Settings
 internal import Wire
 
 /// Keeps one folder on this node: it looks at etcd and all copies, and executes the steps of `FolderMachine`.
-struct FolderKeeper {
+struct FolderController {
     private let app: String
     private let services: DataServices
     private let volume: FolderVolume
@@ -57,9 +57,9 @@ struct FolderKeeper {
                     }
                 }
             }
-            var keeper = self
+            var controller = self
             while await sleepUnlessCancelled(.milliseconds(20)) {
-                if await !keeper.round() { await keeper.pause() }
+                if await !controller.round() { await controller.pause() }
             }
         }
         update { $0 = FolderState(role: $0.role.map { _ in .standby }, follows: $0.follows) }
@@ -75,15 +75,15 @@ struct FolderKeeper {
 
     /// Waits until the next round. Others are asked seldom, but what this node knows is checked often.
     private func pause() async {
-        func surroundings() -> [Bool] {
+        func membership() -> [Bool] {
             context.node.view.node.map { [isLeaving($0)] + $0.members.map(\.state.isPresent) } ?? []
         }
-        let (before, around, start) = (state, surroundings(), MonotonicClock.now())
+        let (before, around, start) = (state, membership(), MonotonicClock.now())
         let isMoving =
             before.role == .moving || before.view?.owner?.isLeaving == true && before.own?.isLeaving == false
             || before.isMovable && before.view?.shouldLeave == true
         while await sleepUnlessCancelled(Self.pollInterval.moving), !isMoving, state == before,
-            surroundings() == around,
+            membership() == around,
             start.duration(to: MonotonicClock.now()) < Self.pollInterval.usual
         {}
     }
@@ -175,8 +175,8 @@ struct FolderKeeper {
         let election = machine.election(in: view, at: now)
         let isRunning = view.own.isRunning || view.owner?.isRunning == true
         ownerlessSince = isRunning ? nil : ownerlessSince ?? now
-        let isHopeless = view.keys == nil || [.ambiguous, .outdated, .impossible].contains(election)
-        let isMoving = !isHopeless && ownerlessSince.map { $0.duration(to: now) < Self.maxMove } == true
+        let isBlocked = view.keys == nil || [.ambiguous, .outdated, .impossible].contains(election)
+        let isMoving = !isBlocked && ownerlessSince.map { $0.duration(to: now) < Self.maxMove } == true
         update { state in
             (state.view, state.election) = (view, election)
             guard let role = state.role, !state.isReplacing else { return }
