@@ -63,8 +63,11 @@ public struct LoadBalancer: Sendable {
     /// The upstream on `node`; nil if none is known.
     public subscript(node: NodeID) -> UpstreamState? { upstreams.first { $0.node == node } }
 
-    /// Whether an upstream is about to start.
-    public var expectsUpstream: Bool { upstreams.contains { $0.problem == .starting } }
+    /// Whether the node has just started, so that the reports of others may be missing.
+    public var awaitsReports = false
+
+    /// Whether an upstream is about to start, or to be reported.
+    public var expectsUpstream: Bool { awaitsReports || upstreams.contains { $0.problem == .starting } }
 
     /// Records the result of a health check that `node` ran on its own upstream.
     public mutating func record(_ report: UpstreamReport, of node: NodeID, at now: Instant) {

@@ -42,6 +42,16 @@ def test_each_node_uses_its_own_copy_and_another_one_if_that_dies(lab):
         lab.wait_until(lambda: lab.http("/guestbook/").status == 200, "it is back")
 
 
+def test_a_node_that_has_just_started_waits_to_hear_where_an_app_runs(lab):
+    with running(lab) as (leader, programs):
+        node = lab.backups(leader)[0]
+        programs[node.name].kill()
+        for _ in range(3):
+            node.stop()
+            node.start(write=False)
+            assert lab.wait_until(lambda: lab.http("/guestbook/", address=node.address), "it answers").status == 200
+
+
 def test_one_request_does_not_bring_all_copies_down(lab):
     with running(lab, LONG_CONNECT_TIMEOUT) as (leader, _):
         assert lab.http("/guestbook/crash", address=leader.address).status == 502

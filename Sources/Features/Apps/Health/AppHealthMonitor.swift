@@ -25,6 +25,8 @@ final class AppHealthMonitor: Sendable {
 
     /// The health check interval. It is shorter for an unhealthy app, whose clients are waiting.
     private static let checkInterval = (healthy: Duration.seconds(1), unhealthy: Duration.milliseconds(250))
+    /// How long after its start a node may lack the reports of the others, which repeat them each second.
+    private static let reportDelay = Duration.seconds(2)
 
     /// Creates the monitor, and puts the apps' routes into the registry.
     init(_ context: any FeatureContext) {
@@ -32,6 +34,7 @@ final class AppHealthMonitor: Sendable {
         (self.context, registry, node) = (context, apps.registry, apps.startup.node)
         data = context.jobs.first(DataJob.self)
         state.withLock { $0.drainedApps = apps.startup.drainedApps }
+        registry.setAwaitingReports(true)
         apply(context.node.view.configuration)
     }
 
@@ -93,6 +96,11 @@ final class AppHealthMonitor: Sendable {
     func run() async {
         await withDiscardingTaskGroup { group in
             group.addTask { for await name in self.context.apps.rechecks { await self.checkHealth(of: name) } }
+            group.addTask {
+                _ = await self.context.changes.node(once: { _ in true })
+                _ = await sleepUnlessCancelled(Self.reportDelay)
+                self.registry.setAwaitingReports(false)
+            }
             group.addTask {
                 var drains = RecordSubscription<AppDrain>()
                 await self.context.changes.observeRecords {

@@ -19,6 +19,7 @@ public final class AppRegistry: Sendable {
         var updatingApps: Set<String> = []
         var upstreams: [String: [Upstream]] = [:]
         var homeName: String?
+        var awaitsReports = false
     }
 
     /// The peers that answer for sites that this node can't serve.
@@ -120,6 +121,9 @@ public final class AppRegistry: Sendable {
             for report in reports { contents.balancers[report.app]?.record(report, of: node, at: now) }
         }
     }
+
+    /// Sets whether the other nodes have yet to report their upstreams. Meanwhile, requests with no upstream are queued.
+    public func setAwaitingReports(_ isAwaiting: Bool) { update { $0.awaitsReports = isAwaiting } }
 
     /// Marks another node and its upstreams as unreachable.
     public func markUnreachable(_ node: NodeID) {
@@ -232,7 +236,8 @@ public final class AppRegistry: Sendable {
             var route = configured
             route.backups.removeAll { $0 == ownHome }
             route.servesOtherHomes = route.backups != configured.backups
-            let balancer = contents.balancers[route.name] ?? LoadBalancer(localNode: localNode, policy: route.policy)
+            var balancer = contents.balancers[route.name] ?? LoadBalancer(localNode: localNode, policy: route.policy)
+            balancer.awaitsReports = contents.awaitsReports
             let previous = previousUpstreams[route.name] ?? []
             let upstreams = balancer.upstreams.map { entry in
                 // A remote upstream is always recorded together with its node's address.
