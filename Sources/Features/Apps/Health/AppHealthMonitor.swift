@@ -175,8 +175,8 @@ final class AppHealthMonitor: Sendable {
             }
             return state.drainedApps.contains(name) || state.updatingApps.contains(name)
         }
-        if case .owner(let since) = role, problem != nil,
-            state.withLock({ $0.isStarting(app, ownedSince: since, at: startedAt) })
+        if case .owner(let since) = role,
+            state.withLock({ $0.isStarting(app, ownedSince: since, isHealthy: problem == nil, at: startedAt) })
         {
             problem = .starting
         }

@@ -42,9 +42,11 @@ struct AppHealthState {
     }
 
     /// Whether the only copy of an app whose folder follows it is being updated, or hasn't answered since it got here.
-    func isStarting(_ app: Configuration.App, ownedSince since: Instant, at now: Instant) -> Bool {
+    /// A mere drain isn't enough for an update, because other nodes use a draining upstream if it is the only one.
+    func isStarting(_ app: Configuration.App, ownedSince since: Instant, isHealthy: Bool, at now: Instant) -> Bool {
         let hasAnswered = reports[app.name].map { $0.problem?.isPlanned != true } ?? false
-        return updatingApps.contains(app.name) || !hasAnswered && since.duration(to: now) < app.startTimeout
+        return updatingApps.contains(app.name)
+            || !isHealthy && !hasAnswered && since.duration(to: now) < app.startTimeout
     }
 
     /// What the nodes other than `node` report about an app's program.
