@@ -50,6 +50,7 @@ final class HandoverManager: Sendable {
 private final class HandoverWorker {
     private let manager: HandoverManager
     private let mailbox: Mailbox
+    private let daemonState: DaemonState
     private let logger: Logger
     private let filter: Nftables?
     /// The rules currently installed.
@@ -59,6 +60,8 @@ private final class HandoverWorker {
     private var suppressed: Set<IPAddress> = []
     private var nextCountAt: Instant?
     private var pendingResets: [IPAddress: (ports: Set<UInt16>, at: Instant)] = [:]
+    /// Why the last reset has failed.
+    private var resetWarning: String?
     private let port: UInt16
     /// Whether the failure to count connections has been logged.
     private var hasLoggedCountFailure = false
@@ -75,7 +78,7 @@ private final class HandoverWorker {
 
     init(_ manager: HandoverManager, port: UInt16, mailbox: Mailbox, daemonState: DaemonState, logger: Logger) {
         (self.manager, self.port) = (manager, port)
-        self.mailbox = mailbox
+        (self.mailbox, self.daemonState) = (mailbox, daemonState)
         self.logger = logger
         emptyRules = HandoverRules(port: port, maxAdoptionDuration: .zero)
         rules = emptyRules
@@ -187,11 +190,19 @@ private final class HandoverWorker {
         for (ip, reset) in pendingResets where reset.at <= now {
             pendingResets[ip] = nil
             guard let filter else { continue }
+            let previous = resetWarning.take()
             do {
                 try StrandedConnections.reset(
                     to: ip, ports: reset.ports, filter: filter, table: "bramble-reset-\(port)")
             } catch {
-                logger.warning("this node's own connections to the services at \(ip) may hang: \(error)")
+                let warning =
+                    "this node's own connections to the services at \(ip) may hang: \(error). Restart the programs that have them."
+                logger.warning("\(warning)")
+                resetWarning = warning
+            }
+            guard resetWarning != previous else { continue }
+            daemonState.update { [resetWarning] in
+                $0.limitations = $0.limitations.filter { $0 != previous } + [resetWarning].compactMap { $0 }
             }
         }
     }
