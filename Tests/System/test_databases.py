@@ -62,6 +62,9 @@ def test_an_app_gets_a_database_of_its_own_and_only_a_command_deletes_it(deb):
             site.bramble("config", "unset", f"app.{name}")
         site.rack.wait_until(lambda: site.engine_process(machine, "etcd") == "0", "the engines stop with the last app")
         site.wait_for_condition("database_unused", "mail-room and postgres")
+        assert "Grüße" in site.bramble("database", "dump", "mail-room")
+        site.bramble("database", "delete", "postgres", "--yes")
+        assert [it["app"] for it in site.data()["databases"]] == ["mail-room"]
         site.add_database("mail-room")
         assert site.sql("mail-room", READ) == "Grüße"
 

@@ -47,7 +47,6 @@ package final class DataJob: HandoverJob {
     private let forwarder = PrimaryForwarder()
     private let goal = LatestValue<Goal?>(nil)
     private let folderGoals = LatestValue<[FolderGoal]>([])
-    private let settings: LatestValue<[Configuration.App]>
 
     /// How long the roles may take to move before the machine goes down, and the folders before the daemon stops.
     static let maxHandover = (machine: Duration.seconds(90), daemon: Duration.seconds(30))
@@ -58,20 +57,19 @@ package final class DataJob: HandoverJob {
     init(_ services: DataServices) {
         self.services = services
         lanPort = LatestValue(services.context.node.view.configuration.databasePort)
-        settings = LatestValue(services.context.node.view.configuration.apps)
     }
 
     /// A graceful stop of the daemon drains the node, but must not move the primary.
     package var stopStage: StopStage { .first }
     package var subscriptions: [SettingsSubscription] {
         [
-            SettingsSubscription(to: \.apps) { self.settings.publish($0) },
+            SettingsSubscription(to: \.apps) { apps in self.services.demand.update { $0.apps = apps } },
             SettingsSubscription(to: \.databasePort) { self.lanPort.publish($0) },
         ]
     }
     package var handlers: [OperationHandler] {
         DataOperations(services: services).handlers + FolderOperations(services: services).handlers
-            + MajorUpgrade(services: services).handlers
+            + MajorUpgrade(services: services).handlers + [EngineWakeup(services: services).handler]
     }
 
     /// The plan outlives the last app, as the data does.
@@ -152,26 +150,28 @@ package final class DataJob: HandoverJob {
         await withDiscardingTaskGroup { group in
             group.addTask { await self.goal.run(forEach: { $0 }) { await self.pursue($0) } }
             group.addTask { await self.folderGoals.run(forAll: { $0 }) { await self.pursue($0) } }
-            await settings.run(forEach: { $0 }) { await self.updateGoals(for: $0) }
+            await services.demand.run(forEach: { $0 }) { await self.updateGoals(for: $0) }
         }
         context.service.setMovableRole(false)
     }
 
-    private func updateGoals(for apps: [Configuration.App]) async {
+    private func updateGoals(for demand: EngineDemand) async {
         guard await context.changes.node(once: { _ in true }) != nil else { return }
-        let isPolling = apps.contains(where: \.hasSharedData)
+        var isPolling: Bool
         repeat {
+            let isAwake = MonotonicClock.now() < demand.awakeUntil
+            isPolling = isAwake || demand.apps.contains(where: \.hasSharedData)
             let (record, home) = (context.node.records.dataPlan, DataHome(context))
             state.update {
                 $0.adopt(record)
-                $0.needsPostgres = home.needsPostgres
+                $0.needsPostgres = home.needsPostgres || isAwake && !context.node.records.databaseNames.isEmpty
                 if MonotonicClock.now() > $0.departureEnd { $0.departure = nil }
             }
             let isUsed = !home.apps(at: .here).isEmpty
             goal.publish(
-                state.value.plan.map { isUsed || !home.apps(at: .open).isEmpty ? .run($0) : .stop }
+                state.value.plan.map { isUsed || isAwake || !home.apps(at: .open).isEmpty ? .run($0) : .stop }
                     ?? (isUsed ? .found : nil))
-            let local = apps.filter { $0.folder == nil && state.value.folders[$0.name] != nil }
+            let local = demand.apps.filter { $0.folder == nil && state.value.folders[$0.name] != nil }
             folderGoals.publish(home.usedFolders.map(FolderGoal.follow) + local.map { .unfollow($0.name) })
             context.service.setMovableRole(isPolling && hasMovableRole)
         } while isPolling ? await sleepUnlessCancelled(.milliseconds(250)) : false

@@ -21,6 +21,7 @@ struct GetDatabaseLogin: ControlOperation {
     }
 
     static let signature = Signature.flat("database-login", output: ["login"])
+    static let timeout = EngineWakeup.maxStart + .seconds(10)
 
     var app: String
 
@@ -32,7 +33,7 @@ struct DeleteDatabase: ControlOperation {
     typealias Output = String
 
     static let signature = Signature.flat("delete-database", output: ["deleted"])
-    static let timeout = Duration.seconds(30)
+    static let timeout = EngineWakeup.maxStart + .seconds(30)
 
     var app: String
     /// True if the request must not be passed on. Nodes set this when they ask the primary.
@@ -84,21 +85,20 @@ struct DataOperations: Sendable {
                 return .init(
                     release: local?.release.description, freeBytes: Directory.freeBytes(in: DataHelper.folder) ?? 0)
             },
-            OperationHandler(GetDatabaseLogin.self) { try login(of: $0.app) },
+            OperationHandler(GetDatabaseLogin.self) { try await login(of: $0.app) },
             OperationHandler(DeleteDatabase.self) { try await delete($0) },
             OperationHandler(ForceDatabases.self) { try await force(allowsEmpty: $0.empty == true) },
         ]
     }
 
     /// Returns the cluster if it has a primary and this app's database.
-    private func cluster(with app: String) throws(Refusal) -> (DataCluster, primary: NodeID) {
+    private func cluster(with app: String) async throws(Refusal) -> (DataCluster, primary: NodeID) {
+        if !DataHome(context).needsPostgres, context.node.records.databaseNames.contains(app) {
+            try await EngineWakeup(services: services).wake { self.state.value.primary != nil }
+        }
         let state = state.value
         guard let cluster = state.lastCluster, let primary = state.primary else {
-            let advice =
-                state.needsPostgres
-                ? "`bramble database list` says why"
-                : "To get at one that is unused, give an app of its name a database again"
-            throw Refusal("no database runs in this home now. \(advice)")
+            throw Refusal("no database runs in this home now. `bramble database list` says why")
         }
         guard cluster.databases?[app] != nil, (try? Configuration.App.parseName(.string(app))) != nil else {
             throw Refusal("no app with this name has a database here. `bramble database list` shows them")
@@ -106,8 +106,8 @@ struct DataOperations: Sendable {
         return (cluster, primary)
     }
 
-    private func login(of app: String) throws(Refusal) -> GetDatabaseLogin.Output {
-        _ = try cluster(with: app)
+    private func login(of app: String) async throws(Refusal) -> GetDatabaseLogin.Output {
+        _ = try await cluster(with: app)
         guard let node = context.node.view.node, let plan = state.value.plan else {
             throw Refusal("this node is starting")
         }
@@ -119,7 +119,7 @@ struct DataOperations: Sendable {
     }
 
     private func delete(_ request: DeleteDatabase) async throws -> String {
-        let (cluster, primary) = try cluster(with: request.app)
+        let (cluster, primary) = try await cluster(with: request.app)
         guard primary == context.node.view.node?.session.node, let client = client.value else {
             guard request.local != true else { throw Refusal("the primary has just moved. Try again") }
             let result = await context.peers.send(

@@ -82,7 +82,7 @@ struct DownloadJob: Job {
     private func source(of subject: DataDownload.Subject) async throws -> (DataStream.Request, NodeID) {
         switch subject {
         case .folder(let app, let id):
-            let version = try FolderOperations(services: services).version(id, of: app)
+            let version = try await FolderOperations(services: services).download(id, of: app)
             return (.tar(app, version.name), version.node)
         case .databases(let name):
             let members = services.context.node.view.node?.members ?? []

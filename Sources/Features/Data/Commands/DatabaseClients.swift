@@ -14,7 +14,9 @@ struct DatabaseOptions: ParsableArguments {
 
     private static let client = "/usr/lib/bramble/data/client"
 
-    func login() throws -> GetDatabaseLogin.Output { try daemon.send(GetDatabaseLogin(app: app)) }
+    func login() throws -> GetDatabaseLogin.Output {
+        try daemon.send(GetDatabaseLogin(app: app), timeout: GetDatabaseLogin.timeout)
+    }
 
     /// Replaces this process with a client, which is logged in as the app.
     func execute(_ command: [String]) throws {

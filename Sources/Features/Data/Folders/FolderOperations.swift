@@ -76,30 +76,61 @@ struct FolderOperations: Sendable {
 
     var handlers: [OperationHandler] {
         [
-            OperationHandler(GetFolderCopy.self) {
-                guard let copy = state.value.folders[$0.app]?.own else { throw Refusal("this node hasn't looked yet") }
-                return copy
-            },
+            OperationHandler(GetFolderCopy.self) { try await copy(of: $0.app) },
             OperationHandler(ChooseFolder.self) { try await choose($0) },
             OperationHandler(RestoreFolder.self) { try await restore($0) },
             OperationHandler(DeleteFolder.self) { try await delete($0) },
         ]
     }
 
+    private func isUnused(_ app: String) -> Bool {
+        !DataHome(context).usedFolders.contains(app) && context.node.records.folderNames.contains(app)
+    }
+
+    private func copy(of app: String) async throws -> FolderCopy {
+        if let copy = state.value.folders[app]?.own { return copy }
+        guard isUnused(app), (try? Configuration.App.parseName(.string(app))) != nil else {
+            throw Refusal("this node hasn't looked yet")
+        }
+        guard FolderVolume.stored.contains(app) else { return FolderCopy() }
+        guard state.value.hasEngines else { throw Refusal("this node hasn't looked yet") }
+        return try await FolderVolume(app: app).list()
+    }
+
+    /// Returns the version that a download should have; without an ID, the latest.
+    func download(_ id: String?, of app: String) async throws(Refusal) -> FolderVersion {
+        guard isUnused(app), let own = context.node.view.node?.session.node else {
+            return try version(id, in: try view(of: app), of: app)
+        }
+        var view = FolderView(node: own)
+        do throws(Refusal) {
+            try await EngineWakeup(services: services).wake {
+                let responses = await context.peers.broadcast(GetFolderCopy(app: app), timeout: .seconds(10)) {
+                    $0.state.isPresent
+                }
+                for response in responses {
+                    view.copies[response.member.id] = response.reply.flatMap(GetFolderCopy.output(of:))
+                }
+                return view.copies.count >= responses.count
+            }
+        } catch {
+            // A node with an older version never answers.
+            guard view.current != nil else { throw error }
+        }
+        return try version(id, in: view, of: app)
+    }
+
     private func view(of app: String) throws(Refusal) -> FolderView {
         guard let view = state.value.folders[app]?.view else {
-            let isUnused = context.node.records.folderNames.contains(app)
             throw Refusal(
-                isUnused
-                    ? "no app uses this folder now. To get at it, give an app of this name data = \"follow\" again"
+                isUnused(app)
+                    ? "no app uses this folder now. To change it, give an app of this name data = \"follow\" again"
                     : "no folder follows this app. `bramble folder list` shows the folders")
         }
         return view
     }
 
-    /// Returns a version of an app's folder; without an ID, the latest.
-    func version(_ id: String?, of app: String) throws(Refusal) -> FolderVersion {
-        let view = try view(of: app)
+    private func version(_ id: String?, in view: FolderView, of app: String) throws(Refusal) -> FolderVersion {
         guard let version = id == nil ? view.current : view.versions.first(where: { $0.id == id }) else {
             throw Refusal("no Pi that is on has this version. `bramble folder list \(app)` shows them")
         }
@@ -132,7 +163,7 @@ struct FolderOperations: Sendable {
     }
 
     private func restore(_ request: RestoreFolder) async throws(Refusal) -> ControlReply {
-        let (app, version) = (request.app, try version(request.id, of: request.app))
+        let (app, version) = (request.app, try version(request.id, in: try view(of: request.app), of: request.app))
         guard let owner = try view(of: app).keys?.lease?.node else {
             throw Refusal("no Pi runs \(app) now. `bramble folder list` says why. Nothing was changed")
         }
@@ -150,7 +181,7 @@ struct FolderOperations: Sendable {
             throw Refusal("that is no app's name")
         }
         guard let id = request.id else { return try await deleteAll(of: app, isLocal: request.local == true) }
-        let version = try version(id, of: app)
+        let version = try version(id, in: try view(of: app), of: app)
         if case .snapshot = version.name {
             throw Refusal("that is a snapshot, which expires by itself. Nothing was changed")
         }

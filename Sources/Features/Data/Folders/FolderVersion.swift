@@ -54,10 +54,10 @@ extension FolderView {
 
     /// The latest state of the folder that can be reached.
     var current: FolderVersion? {
-        historyNode.flatMap { node in
-            (owner == nil ? copies[node]?.newest.map(FolderVersion.Name.snapshot) : .live).map {
-                FolderVersion(node: node, name: $0)
-            }
-        }
+        guard let node = historyNode else { return nil }
+        guard owner == nil, let newest = copies[node]?.newest else { return FolderVersion(node: node, name: .live) }
+        // Without etcd, or without an app, nobody seals the last live folder.
+        let writer = keys == nil ? copies.first { $0.value.live == newest.epoch }?.key : nil
+        return writer.map { FolderVersion(node: $0, name: .live) } ?? FolderVersion(node: node, name: .snapshot(newest))
     }
 }

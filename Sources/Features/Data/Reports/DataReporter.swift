@@ -150,16 +150,16 @@ struct DataReporter {
         if case let unused = status.databases.filter({ $0.unused == true }).map({ TerminalText.escape($0.app) }),
             !unused.isEmpty
         {
-            let copying = !state.needsPostgres ? ", and new Pis get no copy of it" : ""
+            let copying = !home.needsPostgres ? ", and new Pis get no copy of it" : ""
             let message =
-                "No app uses the database of \(HumanFormat.list(unused)). It is kept, but backups leave it out\(copying). To get at it, "
-                + "give an app of that name a database again."
+                "No app uses the database of \(HumanFormat.list(unused)). It is kept, but backups leave it out\(copying). "
+                + "To save it: `sudo bramble database dump APP > FILE`. To delete it: `sudo bramble database delete APP`."
             conditions.append(Condition(.databaseUnused, message: message))
         }
         if !unusedFolders.isEmpty {
             let message =
                 "The folder of \(HumanFormat.list(unusedFolders.map { TerminalText.escape($0) })) follows no app. It is kept, but backups leave it out, and new Pis get no copy. "
-                + "To get at it, let the data of an app with that name follow again. Or delete it: `sudo bramble folder delete APP`."
+                + "To save it: `sudo bramble folder download APP > FILE`. To delete it: `sudo bramble folder delete APP`."
             conditions.append(Condition(.folderUnused, message: message))
         }
         if let advice = state.wear.advice { conditions.append(node.condition(advice.code, advice.message)) }

@@ -76,7 +76,7 @@ export const remove = (app, version) =>
   });
 
 /** @param {string} app @param {Version} [version] */
-const downloadButton = (app, version) =>
+export const downloadButton = (app, version) =>
   button("Download", { small: true, onclick: () => download(pathOf(app, `/file${version ? `?version=${version.id}` : ""}`), `${app}${version ? `-${version.id}` : ""}.tar`, slow) });
 
 /** @param {Folder} folder */

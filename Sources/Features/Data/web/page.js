@@ -3,9 +3,9 @@ import { api } from "../../api.js";
 import { href } from "../../router.js";
 import { session } from "../../session.js";
 import { latest, subscribe } from "../../stream.js";
-import { badge, button, card, confirmDialog, emptyState, format, h, loadingState, notice, pageHeader, table, toast, update } from "../../ui/index.js";
+import { badge, button, card, confirmDialog, emptyState, format, h, loadingState, notice, pageHeader, row, table, toast, update } from "../../ui/index.js";
 import { enginesBox } from "./engines.js";
-import { remove } from "./folder.js";
+import { downloadButton, remove } from "./folder.js";
 
 /** @typedef {{node: string, name: string, state: keyof typeof states, lag?: number}} Copy */
 /** @typedef {import("./folder.js").Folder} Folder */
@@ -62,7 +62,7 @@ const folderCard = (folders) =>
         { title: "App", cell: ({ app, unused }) => (unused ? app : h("a", { href: href("apps", app) }, app)) },
         { title: "Runs on", cell: owner },
         { title: "Size", cell: ({ bytes }) => (bytes === undefined ? "–" : format.bytes(bytes)) },
-        { title: "", cell: ({ app, unused }) => unused && session.isAdmin && button("Delete", { small: true, onclick: () => remove(app) }) },
+        { title: "", cell: ({ app, unused }) => unused && session.isAdmin && row(downloadButton(app), button("Delete", { small: true, onclick: () => remove(app) })) },
       ],
     }),
   );
