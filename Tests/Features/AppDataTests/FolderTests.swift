@@ -85,6 +85,31 @@ private func copy(_ numbers: UInt32..., hasLocal: Bool = false) -> FolderCopy {
         #expect(machine.nextStep(in: view, at: .zero, time: 0) == .drop(snapshot(2), forRoom: true))
     }
 
+    @Test func requestsWaitForATakeoverButNotForTheOwnersChoice() {
+        var machine = FolderMachine(interval: .seconds(60))
+        var view = FolderView(node: b, keys: FolderKeys(), copies: [b: copy(1), c: copy(1)], placed: [a, b, c])
+        func role(at seconds: Int, after current: FolderRole = .standby) -> FolderRole {
+            machine.role(after: current, in: view, at: Instant.zero.advanced(by: .seconds(seconds)))
+        }
+        #expect([role(at: 0), role(at: 44), role(at: 45)] == [.moving, .moving, .standby])
+        view.copies[b]?.isRunning = true
+        #expect(role(at: 50).isOwner)
+        #expect(role(at: 51, after: .owner(since: .zero)) == .owner(since: .zero))
+        view.copies[b]?.isRunning = false
+        #expect(role(at: 52) == .moving)
+        view.keys?.record.floor = snapshot(2)
+        #expect(role(at: 53) == .standby)
+    }
+
+    @Test func withoutEtcdADownloadHasTheLiveFolderUnlessAnotherNodeHasGoneOn() {
+        var view = FolderView(node: a, copies: [a: copy(1, 2), b: copy(1, 2)])
+        view.copies[a]?.live = epoch
+        #expect(view.current == FolderVersion(node: a, name: .live))
+        let later = SnapshotID(epoch: Epoch(generation: 1, revision: 9, tag: 1), number: 1, time: 0)
+        view.copies[b]?.snapshots.append(later)
+        #expect(view.current == FolderVersion(node: b, name: .snapshot(later)))
+    }
+
     @Test func wearAdviceIgnoresABurst() {
         var (meter, count) = (WearMeter(), UInt64(0))
         func write(_ megabytes: UInt64, hours: Int) {

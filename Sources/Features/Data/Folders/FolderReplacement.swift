@@ -48,7 +48,7 @@ struct FolderReplacement {
             }
         }
         context.apps.recheck(app)
-        await FolderController.waitForRequests(to: app, context)
+        await FolderExecutor.waitForRequests(to: app, context)
         guard let kept = try await volume.list().nextSnapshot(at: WallClock.uncheckedMilliseconds / 1000) else {
             throw DataFailure(reason: "it has just moved to another Pi")
         }

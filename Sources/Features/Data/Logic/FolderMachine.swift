@@ -33,6 +33,15 @@ struct FolderMachine {
         case drop(SnapshotID, forRoom: Bool)
     }
 
+    /// The progress of a planned move, while the app still runs.
+    private enum Handover {
+        case idle
+        /// A snapshot is being taken, so that most changes move before the app stops.
+        case snapshotting
+        /// A successor has yet to fetch this one.
+        case awaiting(SnapshotID)
+    }
+
     /// The time between snapshots.
     var interval: Duration
 
@@ -41,9 +50,10 @@ struct FolderMachine {
     private var lastDrop: (snapshot: SnapshotID, at: Instant)?
     /// The oldest snapshot that no other node has, and when this node first saw it.
     private var unreplicated: (snapshot: SnapshotID, since: Instant)?
-    /// The snapshot that a successor needs before the app stops; nil inside until it is taken.
-    private var handover: SnapshotID??
+    private var handover = Handover.idle
     private var sealedAt: Instant?
+    /// Since when no node is known to run the app.
+    private var ownerlessSince: Instant?
 
     /// How long the other copies may lack a snapshot, and still take over by themselves.
     static let maxLag = Duration.seconds(600)
@@ -51,6 +61,8 @@ struct FolderMachine {
     static let electionTimeout = Duration.seconds(10)
     /// How long the app may be stopped for a successor to fetch the final snapshot.
     static let maxHandover = Duration.seconds(60)
+    /// Longer than a takeover. After that, requests no longer wait.
+    static let maxMove = Duration.seconds(45)
 
     init(interval: Duration) { self.interval = interval }
 
@@ -58,6 +70,16 @@ struct FolderMachine {
     func election(in view: FolderView, at now: Instant) -> FolderView.Election? {
         guard view.keys != nil, view.keys?.lease == nil else { return nil }
         return view.election(waitsForPeers: (vacantSince ?? now).duration(to: now) < Self.electionTimeout)
+    }
+
+    /// Returns this node's role, which decides where requests go. An owner keeps the `since` of its `current` role.
+    mutating func role(after current: FolderRole?, in view: FolderView, at now: Instant) -> FolderRole {
+        ownerlessSince = view.own.isRunning || view.owner?.isRunning == true ? nil : ownerlessSince ?? now
+        if view.own.isRunning { return current.flatMap { $0.isOwner ? $0 : nil } ?? .owner(since: now) }
+        guard let ownerlessSince, ownerlessSince.duration(to: now) < Self.maxMove, view.keys != nil else {
+            return .standby
+        }
+        return [.ambiguous, .outdated, .impossible].contains(election(in: view, at: now)) ? .standby : .moving
     }
 
     /// Returns the next step; nil if none is due. The caller executes it, and calls again with a new view.
@@ -71,7 +93,7 @@ struct FolderMachine {
             return .seal
         }
         if let epoch { return lead(epoch, keys.record, view, at: now) }
-        (lastSnapshot, unreplicated, handover, sealedAt) = (nil, nil, nil, nil)
+        (lastSnapshot, unreplicated, handover, sealedAt) = (nil, nil, .idle, nil)
         guard election(in: view, at: now) == .node(view.node) else {
             return setAside(in: view) ?? prune(view, at: now) ?? fetch(in: view)
         }
@@ -102,15 +124,13 @@ struct FolderMachine {
             let isOverdue = sealedAt.map { $0.duration(to: now) > Self.maxHandover } == true
             return successors.isEmpty || isOverdue || successors.contains { $0.newest == newest } ? .release : nil
         }
+        if case .snapshotting = handover { handover = .awaiting(newest) }
         if !view.shouldLeave || successors.isEmpty {
-            handover = nil
-        } else if let taken = handover {
-            let needed = taken ?? newest
-            handover = needed
+            handover = .idle
+        } else if case .awaiting(let needed) = handover {
             if successors.contains(where: { $0.newest.map { $0 >= needed } == true }) { return .seal }
         } else {
-            // Most changes move while the app still runs.
-            (handover, lastSnapshot) = (.some(nil), nil)
+            (handover, lastSnapshot) = (.snapshotting, nil)
         }
         if lastSnapshot.map({ $0.duration(to: now) >= interval }) ?? true {
             lastSnapshot = now
