@@ -10,7 +10,7 @@ import struct
 import subprocess
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any, cast
 
@@ -26,9 +26,16 @@ from shell_app import PROGRAM, App
 WORK = Path(PROJECT, ".build", HOST)
 KEY = WORK / "engines/test-key.pem"
 EXT4_IOC_SHUTDOWN, NO_LOG_FLUSH = 0x8004587D, 2
-# The number of random faults of each kind.
-FAULTS = int(os.environ.get("FAULTS") or 2)
+# The number of faults in a test of mixed faults. A test of one kind has two.
+FAULTS = int(os.environ.get("FAULTS") or 6)
 SEED = int(os.environ.get("SEED") or random.randrange(1 << 32))
+# It yields between its start and its end.
+Fault = Callable[..., Iterator[None]]
+
+
+def choose_faults(kind: Fault | None, kinds: list[Fault], chance: random.Random) -> list[Fault]:
+    """Returns one kind twice. Without one, FAULTS of all kinds in a random order."""
+    return [kind] * 2 if kind else chance.sample((kinds * FAULTS)[:FAULTS], FAULTS)
 
 
 def sign(key: Path, major: int = 17) -> Path:
@@ -56,12 +63,12 @@ class DataSite(Site):
 
     def __init__(self, rack: Rack, registry: Registry, deb: str, machines: list[Machine] | None = None) -> None:
         super().__init__(rack, registry, machines)
-        self.deb = deb
+        self.deb, self.card = deb, "2G"
 
     def power_on(self, machine: Machine) -> None:
         disk = Path(self.rack.directory, f"{machine.name}.img")
         if not disk.exists():
-            subprocess.run(["mkfs.ext4", "-q", "-m", "0", disk, "2G"], check=True, capture_output=True)
+            subprocess.run(["mkfs.ext4", "-q", "-m", "0", disk, self.card], check=True, capture_output=True)
         machine.boot()
         machine.allow_containers()
         device = subprocess.check_output(["losetup", "--find", "--show", disk], text=True).strip()
@@ -212,10 +219,11 @@ class Writer:
 
 
 @contextlib.contextmanager
-def data_site(count: int, deb: str, prints_logs: bool = True) -> Iterator[DataSite]:
+def data_site(count: int, deb: str, prints_logs: bool = True, card: str = "2G") -> Iterator[DataSite]:
     rack = Rack(count)
     with rack, Registry(rack) as registry:
         site = DataSite(rack, registry, deb)
+        site.card = card
         try:
             for machine in site.machines:
                 site.power_on(machine)

@@ -5,7 +5,7 @@ import time
 from pathlib import Path
 
 import pytest
-from databases import FAULTS, SEED, data_site
+from databases import FAULTS, SEED, choose_faults, data_site
 from namespace import ip
 
 
@@ -37,16 +37,38 @@ def full_card(site, machine):
     machine.run("rm", "-f", "/card/a", "/card/b", check=True)
 
 
-@pytest.mark.longest(300 + 200 * FAULTS)
-@pytest.mark.parametrize("fault", [power_cut, split, hang, full_card])
-def test_three_nodes_go_on_without_any_one(deb, fault):
+def everything_off(site, machine):
+    site.cut_power(*site.machines)
+    for other in site.machines:
+        if other is not machine:
+            site.power_on(other)
+    yield
+    site.power_on(machine)
+
+
+def replacement(site, machine):
+    site.machines.remove(machine)
+    site.cut_power(machine)
+    site.wait_for_condition("node_gone", "")
+    yield
+    site.bramble("forget", machine.name)
+    site.add_machine()
+    site.remove_card(machine)
+
+
+KINDS = [power_cut, split, hang, full_card, everything_off, replacement]
+
+
+@pytest.mark.longest(700 + 200 * FAULTS)
+@pytest.mark.parametrize("kind", [*KINDS, pytest.param(None, id="mixed")])
+def test_three_nodes_go_on_without_any_one(deb, kind):
     print(f"SEED={SEED}")
     chance = random.Random(SEED)
     with data_site(3, deb) as site:
         site.add_engines()
         site.add_database("shop")
         with site.writing("shop") as writer:
-            for index in range(FAULTS):
+            for index, fault in enumerate(choose_faults(kind, KINDS, chance)):
                 primary = site.wait_copies()
                 victim = primary if index % 2 == 0 else chance.choice(site.machines)
                 site.first = next(machine for machine in site.machines if machine is not victim)
@@ -132,6 +154,25 @@ def test_with_two_nodes_the_vote_follows_the_primary_and_the_owner_can_take_over
         assert "--empty" in site.refusal("database", "force", "--yes")
         site.bramble("database", "force", "--yes", "--empty")
         assert site.rack.wait_until(lambda: site.sql("shop", "select to_regclass('rows') is null"), "it is new") == "t"
+
+
+@pytest.mark.longest(1200)
+def test_a_spare_node_takes_the_place_of_one_that_stays_off(deb):
+    with data_site(3, deb) as site:
+        site.add_engines()
+        site.add_database("shop")
+        with site.writing("shop"):
+            gone = site.wait_copies()
+            spare = site.add_machine()
+            site.cut_power(gone)
+            site.wait_for_condition("database_degraded", gone.name)
+            assert site.engine_process(spare) == "0"
+            others = [machine for machine in site.machines if machine is not gone]
+            site.wait_copies(*others, timeout=800)
+            site.power_on(gone)
+            site.rack.wait_until(lambda: site.sql("shop", "select 1", gone), "it leads to the primary", 120)
+            site.rack.wait_until(lambda: site.engine_process(gone) == "0", "it keeps no copy")
+            assert site.wait_copies(*others)
 
 
 @pytest.mark.longest(1200)

@@ -5,7 +5,7 @@ import time
 from pathlib import Path
 
 import pytest
-from databases import FAULTS, SEED, data_site
+from databases import FAULTS, SEED, choose_faults, data_site
 from folders import Book
 
 
@@ -65,19 +65,23 @@ def replacement(book, machine, writer):
     site.remove_card(machine)
 
 
-@pytest.mark.longest(300 + 200 * FAULTS)
-@pytest.mark.parametrize("fault", [power_cut, split, hang, hung_daemon, full_card, everything_off, replacement])
-def test_three_nodes_go_on_without_any_one(deb, fault):
+KINDS = [power_cut, split, hang, hung_daemon, full_card, everything_off, replacement]
+
+
+@pytest.mark.longest(700 + 200 * FAULTS)
+@pytest.mark.parametrize("kind", [*KINDS, pytest.param(None, id="mixed")])
+def test_three_nodes_go_on_without_any_one(deb, kind):
     print(f"SEED={SEED}")
     chance = random.Random(SEED)
     with data_site(3, deb) as site:
         site.add_engines()
         book, lost = Book(site).add(), set()
         with book.writing() as writer:
-            for index in range(max(FAULTS, 3 if fault is replacement else 0)):
+            faults = [replacement] * 3 if kind is replacement else choose_faults(kind, KINDS, chance)
+            for index, fault in enumerate(faults):
                 owner = book.wait_copies()
                 victim = owner if index % 2 == 0 else chance.choice(site.machines)
-                victim = site.machines[0] if fault is replacement else victim
+                victim = site.machines[0] if kind is replacement else victim
                 site.first = next(machine for machine in site.machines if machine is not victim)
                 time.sleep(chance.uniform(0, 5))
                 saved = min(copy["time"] for copy in book.status()["copies"])

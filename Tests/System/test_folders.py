@@ -81,8 +81,13 @@ def test_a_folder_has_a_limit_and_a_history_and_only_a_command_deletes_it(deb):
         site.bramble("config", "undo")
         site.rack.wait_until(lambda: book.run("cat note") == "third\nmore", "it has its folder again", 120)
 
+        book.run("echo last >note; sync note")
         site.bramble("config", "unset", "app.book")
         site.wait_for_condition("folder_unused", "book")
+        site.cut_power(site.first)
+        site.power_on(site.first)
+        site.wait_for_condition("folder_unused", "book")
+        assert book.download()["note"] == b"last\n"
         site.bramble("folder", "delete", "book", "--yes")
         assert site.first.run("sh", "-c", "ls /var/lib/bramble-data/folders/*.btrfs").returncode != 0
         assert Book(site).add().run("ls") == "book.db"
@@ -209,10 +214,10 @@ def test_a_backup_comes_back_on_a_blank_node_and_another_home_passes_requests_on
 
 @pytest.mark.longest(1200)
 def test_gitea_keeps_its_repositories_through_a_drain_and_a_power_cut(deb):
-    with data_site(3, deb) as site:
+    with data_site(3, deb, card="4G") as site:
         site.registry.push("gitea", "docker.io/gitea/gitea:1-rootless")
         site.add_engines()
-        settings = {"image": "gitea/gitea:1-rootless", "port": 3000, "data_size": "64MB", "data_interval": "5s"}
+        settings = {"image": "gitea/gitea:1-rootless", "port": 3000}
         site.add("git", data="follow", **settings)
         git = Book(site, "git")
 
@@ -245,7 +250,7 @@ def test_gitea_keeps_its_repositories_through_a_drain_and_a_power_cut(deb):
             api("/repos/owner/notes/issues/1/comments", body="Not yet")
             return min(copy["time"] for copy in git.status()["copies"]) > since
 
-        site.rack.wait_until(is_saved, "the others have a snapshot")
+        site.rack.wait_until(is_saved, "the others have a snapshot", 180)
         second = site.rack.wait_until(owner, "it has moved")
         assert second is not first
         site.cut_power(second)
