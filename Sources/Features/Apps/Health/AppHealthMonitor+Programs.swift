@@ -1,3 +1,4 @@
+internal import AppData
 internal import Balancing
 internal import FeatureKit
 internal import LinuxPlatform
@@ -6,6 +7,7 @@ internal import NodeCore
 internal import Publishing
 internal import Releases
 internal import ReverseProxy
+internal import Settings
 internal import Synchronization
 
 /// The state of published app programs across the cluster, which `ProgramDeployer` needs for a rolling update.
@@ -56,9 +58,11 @@ extension AppHealthMonitor {
 
     /// The current inputs for the rolling update of `app` to the `desired` release.
     func rollingUpdateInputs(of app: String, desired: ReleaseID?) -> RollingUpdate.Inputs {
+        // The other nodes have queues for an app's only copy, too.
         let hasQueuedRequests =
-            registry.statuses.contains { $0.route.name == app && $0.queueLength > 0 }
-            && !remoteUpstreams(of: app).contains { $0.problem == nil }
+            ownsFolder(of: app)
+            || registry.statuses.contains { $0.route.name == app && $0.queueLength > 0 }
+                && !remoteUpstreams(of: app).contains { $0.problem == nil }
         // A node that couldn't store the release won't take its turn.
         let skipped =
             context.node.view.node?.site.nodes.filter { desired.map($0.hasOnDisk) == false }.map(\.node) ?? []
@@ -78,6 +82,11 @@ extension AppHealthMonitor {
                 isEnvironmentRejectedElsewhere: remotePrograms.contains { $0.restart == .failed },
                 healthySince: state.healthySince[app])
         }
+    }
+
+    /// Whether this node runs an app whose folder follows it.
+    private func ownsFolder(of app: String) -> Bool {
+        state.withLock { $0.apps.first { $0.name == app } }.flatMap { data?.role(of: $0) }?.isOwner == true
     }
 
     /// Whether the node that runs an app whose folder follows it has yet to try new settings.
@@ -120,10 +129,12 @@ extension AppHealthMonitor {
     /// without any, requests are queued.
     func setUpdating(_ app: String, _ isUpdating: Bool) {
         guard isUpdating || !state.withLock({ $0.pausedApps.contains(app) }) else { return }
+        let isOnlyCopy = ownsFolder(of: app)
         state.withLock { state in
             if isUpdating { state.updatingApps.insert(app) } else { state.updatingApps.remove(app) }
             // Report the drain now, so that the other nodes need not wait for the next health check.
             if isUpdating { state.reports[app]?.isDraining = true }
+            if isUpdating, isOnlyCopy { state.reports[app]?.problem = .starting }
         }
         registry.setUpdating(app, isUpdating)
         reportStatus()

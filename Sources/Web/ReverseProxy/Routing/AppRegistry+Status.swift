@@ -61,7 +61,7 @@ extension AppRegistry {
     /// Backups don't count, because no health check watches them.
     public func canServe(_ name: String) -> Bool {
         guard let app = table.app(named: name) else { return false }
-        return app.isUpdating || app.balancer.upstreams.contains { $0.problem == nil }
+        return app.isUpdating || app.balancer.upstreams.contains { $0.problem == nil || $0.problem == .starting }
     }
 
     /// Reads all meters and resets their peaks.
