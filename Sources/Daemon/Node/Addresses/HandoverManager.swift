@@ -60,8 +60,8 @@ private final class HandoverWorker {
     private var suppressed: Set<IPAddress> = []
     private var nextCountAt: Instant?
     private var pendingResets: [IPAddress: (ports: Set<UInt16>, at: Instant)] = [:]
-    /// Why the last reset has failed.
-    private var resetWarning: String?
+    /// Why the last reset has failed, by address.
+    private var resetWarnings: [IPAddress: String] = [:]
     private let port: UInt16
     /// Whether the failure to count connections has been logged.
     private var hasLoggedCountFailure = false
@@ -75,6 +75,7 @@ private final class HandoverWorker {
     private static let countIntervalFactor = 20
     /// Another thread removes the address, and a takeover should be over.
     private static let resetDelay = Duration.milliseconds(500)
+    private static let resetRetryDelay = Duration.seconds(30)
 
     init(_ manager: HandoverManager, port: UInt16, mailbox: Mailbox, daemonState: DaemonState, logger: Logger) {
         (self.manager, self.port) = (manager, port)
@@ -190,19 +191,21 @@ private final class HandoverWorker {
         for (ip, reset) in pendingResets where reset.at <= now {
             pendingResets[ip] = nil
             guard let filter else { continue }
-            let previous = resetWarning.take()
+            let previous = resetWarnings.removeValue(forKey: ip)
             do {
                 try StrandedConnections.reset(
                     to: ip, ports: reset.ports, filter: filter, table: "bramble-reset-\(port)")
             } catch {
                 let warning =
                     "this node's own connections to the services at \(ip) may hang: \(error). Restart the programs that have them."
-                logger.warning("\(warning)")
-                resetWarning = warning
+                if warning != previous { logger.warning("\(warning)") }
+                resetWarnings[ip] = warning
+                pendingResets[ip] = (reset.ports, now.advanced(by: Self.resetRetryDelay))
             }
-            guard resetWarning != previous else { continue }
-            daemonState.update { [resetWarning] in
-                $0.limitations = $0.limitations.filter { $0 != previous } + [resetWarning].compactMap { $0 }
+            let current = resetWarnings[ip]
+            guard current != previous else { continue }
+            daemonState.update {
+                $0.limitations = $0.limitations.filter { $0 != previous } + [current].compactMap { $0 }
             }
         }
     }
