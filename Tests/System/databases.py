@@ -27,7 +27,7 @@ WORK = Path(PROJECT, ".build", HOST)
 KEY = WORK / "engines/test-key.pem"
 EXT4_IOC_SHUTDOWN, NO_LOG_FLUSH = 0x8004587D, 2
 # The number of faults in a test of mixed faults. A test of one kind has two.
-FAULTS = int(os.environ.get("FAULTS") or 6)
+FAULTS = int(os.environ.get("FAULTS") or 7)
 SEED = int(os.environ.get("SEED") or random.randrange(1 << 32))
 # It yields between its start and its end.
 Fault = Callable[..., Iterator[None]]

@@ -94,7 +94,7 @@ struct DataOperations: Sendable {
     /// Returns the cluster if it has a primary and this app's database.
     private func cluster(with app: String) async throws(Refusal) -> (DataCluster, primary: NodeID) {
         if !DataHome(context).needsPostgres, context.node.records.databaseNames.contains(app) {
-            try await EngineWakeup(services: services).wake { self.state.value.primary != nil }
+            try await EngineWakeup(services: services).wake(postgres: true) { self.state.value.primary != nil }
         }
         let state = state.value
         guard let cluster = state.lastCluster, let primary = state.primary else {

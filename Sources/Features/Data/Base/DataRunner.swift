@@ -34,7 +34,11 @@ struct DataRunner: Sendable {
             await context.repeatTask("members", state) { node throws(DataFailure) in
                 guard var cluster = state.value.cluster else { return }
                 // With databases, only their primary may decide where the vote and the copies go.
-                if state.value.needsPostgres { cluster.placement.owners = [] }
+                if DataHome(context).needsPostgres {
+                    cluster.placement.owners = []
+                } else if !cluster.placement.owners.isEmpty {
+                    cluster.placement.primary = nil
+                }
                 try await admin.step(in: cluster, node)
             }
         }

@@ -13,7 +13,7 @@ struct DataState: Equatable, Sendable {
     var lastCluster: DataCluster?
     /// The node whose PostgreSQL takes writes, as far as this node can reach it.
     var primary: NodeID?
-    /// Whether an app has a database. Otherwise only etcd runs.
+    /// Whether an app has a database, or a command needs an unused one. Otherwise only etcd runs.
     var needsPostgres = false
     /// Since when this node has had no primary, or without databases no majority.
     var searchingSince: Instant?

@@ -11,6 +11,9 @@ struct WakeEngines: ControlOperation {
 
     static let signature = Signature.flat("wake-engines")
 
+    /// True if PostgreSQL must run, too.
+    var postgres: Bool?
+
     var permissions: [Permission] { [.peers] }
 }
 
@@ -19,6 +22,8 @@ struct EngineDemand: Equatable, Sendable {
     var apps: [Configuration.App]
     /// Until when they run for a command on data that no app uses.
     var awakeUntil = Instant.zero
+    /// The same for PostgreSQL.
+    var postgresUntil = Instant.zero
 }
 
 /// Starts the stopped engines, so that the owner can read or delete data that no app uses.
@@ -29,24 +34,27 @@ struct EngineWakeup: Sendable {
     private static let duration = Duration.seconds(3600)
 
     var handler: OperationHandler {
-        OperationHandler(WakeEngines.self) { _ in
-            services.demand.update { $0.awakeUntil = MonotonicClock.now().advanced(by: Self.duration) }
+        OperationHandler(WakeEngines.self) { request in
+            services.demand.update {
+                $0.awakeUntil = MonotonicClock.now().advanced(by: Self.duration)
+                if request.postgres == true { $0.postgresUntil = $0.awakeUntil }
+            }
             return .success("started")
         }
     }
 
     /// Starts the engines on the present nodes, and waits until `isReady`.
-    func wake(until isReady: () async -> Bool) async throws(Refusal) {
+    func wake(postgres: Bool, until isReady: () async -> Bool) async throws(Refusal) {
         let deadline = MonotonicClock.now().advanced(by: Self.maxStart)
-        _ = await services.context.peers.broadcast(WakeEngines(), timeout: PeerLimits.defaultTimeout) {
-            $0.state.isPresent
-        }
-        while await !isReady() {
-            guard MonotonicClock.now() < deadline, await sleepUnlessCancelled(.milliseconds(500)) else {
-                throw Refusal(
-                    "no app uses this data, and the Pis with a copy haven't opened it yet. Switch them on, and try again"
-                )
+        // Repeated for the nodes that start meanwhile.
+        repeat {
+            _ = await services.context.peers.broadcast(WakeEngines(postgres: postgres), timeout: .seconds(2)) {
+                $0.state.isPresent
             }
-        }
+            if await isReady() { return }
+        } while await sleepUnlessCancelled(.seconds(1)) && MonotonicClock.now() < deadline
+        throw Refusal(
+            "no app uses this data, and the Pis with a copy haven't opened it. Switch them on, and try again"
+                + (postgres ? ". If they are gone for good, run `sudo bramble database force` first" : ""))
     }
 }

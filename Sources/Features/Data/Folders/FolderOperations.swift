@@ -84,7 +84,8 @@ struct FolderOperations: Sendable {
     }
 
     private func isUnused(_ app: String) -> Bool {
-        !DataHome(context).usedFolders.contains(app) && context.node.records.folderNames.contains(app)
+        !DataHome(context).usedFolders.contains(app)
+            && (context.node.records.folderNames + state.value.volumes).contains(app)
     }
 
     private func copy(of app: String) async throws -> FolderCopy {
@@ -104,7 +105,7 @@ struct FolderOperations: Sendable {
         }
         var view = FolderView(node: own)
         do throws(Refusal) {
-            try await EngineWakeup(services: services).wake {
+            try await EngineWakeup(services: services).wake(postgres: false) {
                 let responses = await context.peers.broadcast(GetFolderCopy(app: app), timeout: .seconds(10)) {
                     $0.state.isPresent
                 }
@@ -117,7 +118,13 @@ struct FolderOperations: Sendable {
             // A node with an older version never answers.
             guard view.current != nil else { throw error }
         }
-        return try version(id, in: view, of: app)
+        let version = try version(id, in: view, of: app)
+        if id == nil, case .snapshot(let snapshot) = version.name, !snapshot.isFinal {
+            throw Refusal(
+                "the Pi that last ran \(app) doesn't answer, and may have later changes. Switch it on. "
+                    + "Or take the last snapshot: `sudo bramble folder download \(app) \(version.id)`")
+        }
+        return version
     }
 
     private func view(of app: String) throws(Refusal) -> FolderView {

@@ -47,7 +47,7 @@ struct MajorUpgrade: Sendable {
         [
             OperationHandler(UpgradeDatabases.self) { request in
                 guard let node = context.node.view.node, let plan = services.state.value.plan,
-                    services.state.value.needsPostgres
+                    DataHome(context).needsPostgres
                 else {
                     throw Refusal("no app has a database in this home")
                 }

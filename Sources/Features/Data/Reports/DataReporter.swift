@@ -36,7 +36,7 @@ struct DataReporter {
         let all = folders.map(\.status) + elsewhere + unusedFolders.map { FolderStatus(app: $0, unused: true) }
         status.folders = all.isEmpty ? nil : all
         guard !home.apps(at: .here).isEmpty else { return status }
-        if let cluster = state.lastCluster, state.needsPostgres {
+        if let cluster = state.lastCluster, home.needsPostgres {
             status.failover =
                 cluster.isStrict ? .automatic : cluster.placement.copies.count > 1 ? .manual : DataStatus.Failover.none
 
@@ -46,7 +46,7 @@ struct DataReporter {
         status.problem = problem
         (status.generation, status.major, status.upgradeFailure) = (plan?.generation, plan?.major, plan?.failure)
         status.needsEngines = hasEngines ? nil : true
-        status.canForce = state.isStuck(at: now) && !isUpgrading ? true : nil
+        status.canForce = status.problem != nil && state.isStuck(at: now) && !isUpgrading ? true : nil
         return status
     }
 
@@ -90,7 +90,7 @@ struct DataReporter {
     }
 
     private var problem: String? {
-        guard state.needsPostgres ? state.primary == nil : state.cluster == nil else { return nil }
+        guard home.needsPostgres ? state.primary == nil : state.cluster == nil else { return nil }
         guard hasEngines else {
             return "The Pis lack the database engines. Drop the release's .engines file on the page Data, or run "
                 + "`sudo bramble database engines FILE`."
@@ -118,7 +118,7 @@ struct DataReporter {
     var conditions: [Condition] {
         var conditions: [Condition] = []
         let status = status
-        if let problem = status.problem, state.needsPostgres, isLasting {
+        if let problem = status.problem, home.needsPostgres, isLasting {
             conditions.append(Condition(.databaseDown, message: "\(problem) Sites and other apps aren't affected."))
         }
         let lacking = status.copies.filter { $0.state == .down || $0.state == .catchingUp }.map(\.name)
@@ -159,7 +159,7 @@ struct DataReporter {
         if !unusedFolders.isEmpty {
             let message =
                 "The folder of \(HumanFormat.list(unusedFolders.map { TerminalText.escape($0) })) follows no app. It is kept, but backups leave it out, and new Pis get no copy. "
-                + "To save it: `sudo bramble folder download APP > FILE`. To delete it: `sudo bramble folder delete APP`."
+                + "To save its latest version: `sudo bramble folder download APP > FILE`. To delete all versions: `sudo bramble folder delete APP`."
             conditions.append(Condition(.folderUnused, message: message))
         }
         if let advice = state.wear.advice { conditions.append(node.condition(advice.code, advice.message)) }
