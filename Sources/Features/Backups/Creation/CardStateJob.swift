@@ -37,13 +37,14 @@ struct CardStateJob: Job, AppStateRecorder, CardAdvisor {
 
     init(context: any FeatureContext, recorder: CardStateRecorder) {
         (self.context, self.recorder) = (context, recorder)
-        reasons = LatestValue(Reasons(hasApps: context.node.view.configuration.programs.contains(where: \.savesState)))
+        reasons = LatestValue(
+            Reasons(hasApps: context.node.view.configuration.programs.contains(where: \.hasCardState)))
     }
 
     var subscriptions: [SettingsSubscription] {
         [
             SettingsSubscription(to: \.programs) { apps in
-                reasons.update { $0.hasApps = apps.contains(where: \.savesState) }
+                reasons.update { $0.hasApps = apps.contains(where: \.hasCardState) }
             }
         ]
     }
@@ -67,7 +68,8 @@ struct CardStateJob: Job, AppStateRecorder, CardAdvisor {
             let snapshot = context.node.view
             guard let node = snapshot.node, node.hasCurrentSettings else { continue }
             let (key, apps) = (
-                CardState.key(node.session.node), Set(snapshot.configuration.programs.filter(\.savesState).map(\.name))
+                CardState.key(node.session.node),
+                Set(snapshot.configuration.programs.filter(\.hasCardState).map(\.name))
             )
             let programs = apps.intersection(node.site.hosts.compactMap { $0.site.flatMap(AppSite.app(of:)) })
             let trigger = Trigger(

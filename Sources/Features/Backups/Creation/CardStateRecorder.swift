@@ -22,7 +22,7 @@ final class CardStateRecorder: Sendable {
         let snapshot = context.node.view
         guard let node = snapshot.node, node.hasCurrentSettings else { return folders.used }
         let (id, name) = (node.session.node, snapshot.configuration.node.name)
-        let apps = Set(snapshot.configuration.programs.filter { $0.savesState && $0.folder == nil }.map(\.name))
+        let apps = Set(snapshot.configuration.programs.filter(\.hasCardState).map(\.name))
         let present = Set(node.members.filter(\.state.isPresent).map(\.id))
         let lossID = NodeID(high: .random(in: 0 ... .max), low: .random(in: 0 ... .max))
         changes.withLock { changes in
@@ -47,4 +47,9 @@ final class CardStateRecorder: Sendable {
     func update(_ change: @escaping @Sendable (inout CardRecords) -> Void) {
         context.changes.post { CardRecords.update(&$0, change) }
     }
+}
+
+extension Configuration.App {
+    /// Whether each card has its own saved state. A folder that follows is on several.
+    var hasCardState: Bool { savesState && folder == nil }
 }
