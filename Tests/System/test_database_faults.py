@@ -34,7 +34,7 @@ def full_card(site, machine):
     rows = "begin; create table filler as select repeat('x', 1000) from generate_series(1, 80000); rollback"
     site.rack.wait_until(lambda: site.sql("shop", rows), "a large write works")
     yield
-    machine.run("rm", "-f", "/card/a", "/card/b", check=True)
+    machine.run("sh", "-ec", "rm -f /card/a /card/b; sync -f /card", check=True)
 
 
 def everything_off(site, machine):

@@ -41,7 +41,7 @@ def full_card(book, machine, writer):
     machine.run("sh", "-c", fill)
     book.rack.wait_until(lambda: book.run("head -c 5M /dev/urandom >filler && rm filler && echo ok") == "ok", "it fits")
     yield
-    machine.run("rm", "-f", "/card/a", "/card/b", check=True)
+    machine.run("sh", "-ec", "rm -f /card/a /card/b; sync -f /card", check=True)
 
 
 def everything_off(book, machine, writer):
