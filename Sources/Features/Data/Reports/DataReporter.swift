@@ -41,7 +41,9 @@ struct DataReporter {
                 cluster.isStrict ? .automatic : cluster.placement.copies.count > 1 ? .manual : DataStatus.Failover.none
 
             status.copies = cluster.placement.copies.map(copy(on:)).sorted { $0.name < $1.name }
-            if !status.copies.contains(where: { $0.state == .down }) { status.note = status.failover?.text }
+            if status.copies.allSatisfy({ [.primary, .replica].contains($0.state) }) {
+                status.note = status.failover?.text
+            }
         }
         status.problem = problem
         (status.generation, status.major, status.upgradeFailure) = (plan?.generation, plan?.major, plan?.failure)
