@@ -42,6 +42,8 @@ struct DataCluster: Equatable, Sendable {
     var databases: [String: UInt64]?
     /// Patroni's settings for all nodes.
     var patroniConfig: String?
+    /// Whether they make a commit wait for a replica even if none is there.
+    var isStrict = false
     /// The etcd that has answered.
     let endpoint: IPAddress
 
@@ -54,7 +56,13 @@ struct DataCluster: Equatable, Sendable {
 
             enum CodingKeys: String, CodingKey { case standbys = "sync_standby" }
         }
+        struct Config: Decodable {
+            let isStrict: Bool?
+
+            enum CodingKeys: String, CodingKey { case isStrict = "synchronous_mode_strict" }
+        }
         self.endpoint = endpoint
+        isStrict = decode(Config.self, Self.patroniConfigKey)?.isStrict == true
         placement = Placement(
             copies: (keys[Self.copiesKey] ?? "").split(separator: " ").compactMap { NodeID($0) }, members: members,
             primary: keys[Self.patroniPrefix + "leader"].flatMap(EngineAddress.node(in:)))
@@ -71,10 +79,7 @@ struct DataCluster: Equatable, Sendable {
         (databases, patroniConfig) = (decode([String: UInt64].self, Self.databasesKey), keys[Self.patroniConfigKey])
     }
 
-    /// Whether a commit waits for a replica even if none is there.
-    var isStrict: Bool { patroniConfig == EngineConfiguration.shared(isStrict: true) }
-
-    /// Whether it should. That starts once a replica can confirm, so that a first copy doesn't hold up the writes.
+    /// Whether a commit should wait for a replica even if none is there. That starts once a replica can confirm, so that a first copy doesn't hold up the writes.
     var needsStrictMode: Bool {
         placement.copies.count == Placement.maxCopies && (isStrict || placement.survivesAnyLoss && !synchronous.isEmpty)
     }

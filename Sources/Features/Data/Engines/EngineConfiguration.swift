@@ -85,6 +85,8 @@ struct EngineConfiguration {
                 "ssl": "on", "ssl_ca_file": "/config/ca.pem", "ssl_cert_file": "/config/cert.pem",
                 "ssl_key_file": "/config/key.pem",
                 "min_wal_size": "32MB", "max_wal_size": "256MB", "wal_compression": "lz4",
+                // PostgreSQL can hang if it is stopped during its own restart after a crash. Patroni restarts it instead.
+                "restart_after_crash": "off",
                 // A replica that is off must not fill the primary's card.
                 "max_slot_wal_keep_size": "512MB",
                 "wal_sender_timeout": "10s", "wal_receiver_timeout": "10s", "wal_retrieve_retry_interval": "1s",
@@ -124,6 +126,8 @@ struct EngineConfiguration {
             "synchronous_mode": "quorum", "synchronous_mode_strict": .flag(isStrict),
             // After a crash, as on a full card, a replica takes over at once.
             "primary_start_timeout": 0,
+            // Without it, a primary that doesn't stop keeps the lock for ever.
+            "primary_stop_timeout": 15,
             "postgresql": ["use_pg_rewind": true, "parameters": ["wal_keep_size": "\(keptLogBytes >> 20)MB"]],
         ]
         return settings.json
