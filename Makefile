@@ -322,9 +322,9 @@ bench-images: setup-bench setup-system $(MEASURED) ## a container image on three
 	@BINARY="$(abspath $(or $(BRAMBLE),$(RELEASE)))" Tests/run here machines-here
 	@exec $(AS_ROOT) env SYSTEM=here $(BENCH) Tests/System/bench_images.py
 
-bench-databases: setup-bench setup-system $(MEASURED) ## an app's database on three machines: failover, pgbench and idle cost, beside Patroni with HAProxy, 20 minutes
+bench-databases: setup-bench setup-system $(MEASURED) ## an app's database on three machines: failover, pgbench and idle cost, beside Patroni with HAProxy, 35 minutes (ONLY="idle speed")
 	@BINARY="$(abspath $(or $(BRAMBLE),$(RELEASE)))" Tests/run here machines-here
-	@exec $(AS_ROOT) env SYSTEM=here $(BENCH) Tests/System/bench_databases.py
+	@exec $(AS_ROOT) env SYSTEM=here ONLY="$(ONLY)" $(BENCH) Tests/System/bench_databases.py
 
 bench-homes: setup-bench $(MEASURED) ## two linked homes: failover, copies beside rsync, an idle link, 15 minutes (SHORT=1, ONLY="page copy idle failover")
 	@exec $(BENCH) -m bench.homes $(if $(SHORT),--short) $(if $(ONLY),--only $(ONLY))

@@ -22,7 +22,10 @@ from machine import Machine, package
 from namespace import within
 from node import NoAnswer
 
-ROUNDS, SECONDS, FAULTS, IDLE_SECONDS = 5, 5, 3, int(os.environ.get("IDLE") or 300)
+ROUNDS, SECONDS, FAULTS, IDLE_SECONDS = 5, 5, 3, 600
+# A new database is vacuumed, and then written out in three checkpoints that are five minutes apart.
+SETTLE_SECONDS = 1000
+PARTS = (os.environ.get("ONLY") or "idle speed").split()
 PEER_PORT = 5000
 # From Patroni's haproxy.cfg.
 HAPROXY = """defaults
@@ -132,8 +135,7 @@ def idle_cost(site: DataSite) -> tuple[float, float]:
         device = machine.run("findmnt", "--noheadings", "--output=SOURCE", "/card").stdout.strip()
         return 512 * int(Path("/sys/block", Path(device).name, "stat").read_text().split()[6])
 
-    # Each server writes its buffers at the next checkpoint, five minutes after a change.
-    time.sleep(IDLE_SECONDS + 60)
+    time.sleep(SETTLE_SECONDS)
     before = [written(machine) for machine in site.machines]
     time.sleep(IDLE_SECONDS)
     most = max(written(machine) - start for machine, start in zip(site.machines, before, strict=True))
@@ -175,42 +177,48 @@ def report(what: str, rounds: list[list[float]], target: str) -> None:
     print(f"{what:<36}{ours:>9.1f}{peer:>9.1f}{ours / peer:>7.2f} x   target {target}")
 
 
+def compare_speed(site: DataSite, primary: Machine) -> None:
+    for machine in site.machines:
+        start_peer(site, machine)
+    move_peer(site, primary)
+    site.bramble("config", "set", "database.port", "5432")
+    ours = site.bramble("database", "url", "shop").strip()
+    peer = f"postgresql://postgres:secret@%s:{PEER_PORT}/postgres"
+    with haproxy(site, site.rack.holders()[0].namespace):
+        # Until its checks have marked the replicas.
+        time.sleep(12)
+        urls = (ours, peer % FLOATING)
+        for url in urls:
+            pgbench(site, url, "--initialize")
+        rates = [[pgbench(site, url, "--client=8", f"--time={SECONDS}") for url in urls] for _ in range(ROUNDS)]
+
+    # The peer's HAProxy is on the client now, so that it never fails.
+    with haproxy(site, site.rack.client), site.writing("shop") as writer:
+        time.sleep(12)
+        other = Writer(site.rack, peer % "127.0.0.1")
+        link = within(site.rack.client, lambda: psycopg2.connect(other.url))
+        with contextlib.closing(link), link:
+            link.cursor().execute("create table rows (n int primary key)")
+        threading.Thread(target=within, args=(site.rack.client, other.run), daemon=True).start()
+        planned, unplugged = measure_pauses(site, [writer, other])
+        other.is_stopped = True
+    print(f"{'':<36}{'Bramble':>9}{'peer':>9}")
+    report("unplugged, until writes work, s", unplugged, "<= 30, and <= 1 x")
+    report("planned move, s", planned, "<= 5")
+    report("pgbench, transactions/s", rates, ">= 0.95 x")
+
+
 def main() -> None:
     with data_site(3, package(), prints_logs=False) as site:
         site.add_engines()
         site.add_database("shop")
         primary = site.wait_copies()
-        memory, daily = idle_cost(site)
-        for machine in site.machines:
-            start_peer(site, machine)
-        move_peer(site, primary)
-        site.bramble("config", "set", "database.port", "5432")
-        ours = site.bramble("database", "url", "shop").strip()
-        peer = f"postgresql://postgres:secret@%s:{PEER_PORT}/postgres"
-        with haproxy(site, site.rack.holders()[0].namespace):
-            # Until its checks have marked the replicas.
-            time.sleep(12)
-            urls = (ours, peer % FLOATING)
-            for url in urls:
-                pgbench(site, url, "--initialize")
-            rates = [[pgbench(site, url, "--client=8", f"--time={SECONDS}") for url in urls] for _ in range(ROUNDS)]
-
-        # The peer's HAProxy is on the client now, so that it never fails.
-        with haproxy(site, site.rack.client), site.writing("shop") as writer:
-            time.sleep(12)
-            other = Writer(site.rack, peer % "127.0.0.1")
-            link = within(site.rack.client, lambda: psycopg2.connect(other.url))
-            with contextlib.closing(link), link:
-                link.cursor().execute("create table rows (n int primary key)")
-            threading.Thread(target=within, args=(site.rack.client, other.run), daemon=True).start()
-            planned, unplugged = measure_pauses(site, [writer, other])
-            other.is_stopped = True
-    print(f"{'':<36}{'Bramble':>9}{'peer':>9}")
-    report("unplugged, until writes work, s", unplugged, "<= 30, and <= 1 x")
-    report("planned move, s", planned, "<= 5")
-    report("pgbench, transactions/s", rates, ">= 0.95 x")
-    print(f"{'idle memory of the engines, MB':<36}{memory:>9.1f}{'':>21}target <= 120")
-    print(f"{'idle writes, MB a day':<36}{daily:>9.1f}{'':>21}target <= 20")
+        if "idle" in PARTS:
+            memory, daily = idle_cost(site)
+            print(f"{'idle memory of the engines, MB':<36}{memory:>9.1f}{'':>21}target <= 120")
+            print(f"{'idle writes, MB a day':<36}{daily:>9.1f}{'':>21}target <= 20")
+        if "speed" in PARTS:
+            compare_speed(site, primary)
 
 
 if __name__ == "__main__":
