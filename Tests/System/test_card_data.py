@@ -75,6 +75,11 @@ def test_both_survive_a_power_cut(tmp_path, monkeypatch):
             page.locator("[name=engines]").set_input_files(Path(image()).with_suffix(".engines"))
             expect(page.locator(".upload")).to_contain_text("Drop newer engines")
             expect(page.locator("main")).to_contain_text("Three Pis have a copy", timeout=1000 * PATIENCE)
+            # The health checks have left files on each card.
+            dashboard.go("apps/book")
+            dashboard.button("Use this one").first.click()
+            dashboard.button("Use it").click()
+            expect(page.get_by_text("Runs the app")).to_be_visible()
             dashboard.errors.clear()
 
         bench.wait_until(lambda: sign("") == "", "the app answers", BOOT)
@@ -90,6 +95,7 @@ def test_both_survive_a_power_cut(tmp_path, monkeypatch):
         owner = bench.wait_until(saved_owner, "the others have a snapshot", BOOT)
         victim = next(guest for guest in bench.guests if guest.run("hostname") == owner)
         assert victim.run("findmnt --noheadings --output=FSTYPE /var/lib/bramble-data") == "ext4"
+        assert "app_state_unsaved" not in first.run("bramble status --json")
         victim.kill()
         survivor = next(guest for guest in bench.guests if guest is not victim)
         bench.wait_until(lambda: sign("") == "one", "another one goes on", PATIENCE)
