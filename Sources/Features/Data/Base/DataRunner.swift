@@ -95,21 +95,23 @@ struct DataRunner: Sendable {
                 plan: plan, node: own, addresses: EngineAddress.addresses(in: node), cluster: cluster,
                 credentials: credentials,
                 isFounded: node.records.value(String.self, at: DataPlan.foundedKey) == plan.generation,
-                needsPostgres: state.value.needsPostgres,
+                needsPostgres: state.value.needsPostgres, isPreferred: !isLeaving(node) && DataHelper.hasRoom,
                 isEtcdUp: isEtcdFine ? true : await client.hasEtcd(at: .v4(0x7F00_0001)))
             try await engines.reconcile(inputs, engines: newest, client: client)
             state.update { $0.awaitsHandover = engines.awaitsHandover }
         }
     }
 
-    /// Returns the node that the primary should move to; nil if it should stay here, or can't move.
-    private func successor(in cluster: DataCluster, _ node: NodeSnapshot) async -> NodeID? {
-        guard let successor = cluster.successor(among: node.othersInService) else { return nil }
-        if node.isDraining || state.value.departure == .machine || state.value.awaitsHandover { return successor }
+    private func isLeaving(_ node: NodeSnapshot) -> Bool { node.isDraining || state.value.departure == .machine }
+
+    /// Whether the primary should leave this node, and a suitable one can take it.
+    private func shouldSwitchOver(in cluster: DataCluster, _ node: NodeSnapshot) async -> Bool {
+        guard cluster.successor(among: node.othersInService) != nil else { return false }
+        if isLeaving(node) || state.value.awaitsHandover { return true }
         // On a full card, PostgreSQL refuses new rows, but runs on.
-        guard !DataHelper.hasRoom else { return nil }
+        guard !DataHelper.hasRoom else { return false }
         let roomy = await context.peers.dataSupport().filter(\.support.hasRoom).map(\.node)
-        return cluster.successor(among: node.othersInService.filter(roomy.contains))
+        return cluster.successor(among: node.othersInService.filter(roomy.contains)) != nil
     }
 
     private func runPostgres() async {
@@ -121,14 +123,14 @@ struct DataRunner: Sendable {
             try await admin.repairReplica(
                 in: cluster, primary: state.primary.flatMap { EngineAddress.addresses(in: node)[$0] })
             guard state.primary == own else { return self.state.update { $0.isSwitchingOver = false } }
-            if let successor = await successor(in: cluster, node), await client.isPrimary(at: .v4(0x7F00_0001)) {
+            if await shouldSwitchOver(in: cluster, node), await client.isPrimary(at: .v4(0x7F00_0001)) {
                 self.state.update { $0.isSwitchingOver = true }
-                do throws(DataFailure) { try await admin.switchOver(to: successor) } catch {
+                do throws(DataFailure) { try await admin.switchOver() } catch {
                     self.state.update { $0.isSwitchingOver = false }
                     throw error
                 }
                 return context.events.record(
-                    .app, "The primary of the databases has moved to \(node.name(of: successor)).", level: .info)
+                    .app, "The primary of the databases has moved away from \(node.name(of: own)).", level: .info)
             }
             try await admin.provide(DataHome(context).databases(at: .here), in: cluster)
         }

@@ -51,7 +51,8 @@ struct EngineConfiguration {
     /// - Parameters:
     ///   - nodes: Where Patroni looks for etcd.
     ///   - engines: The tag by which the other nodes see that this one has the newest engines.
-    func patroni(nodes: [NodeID], engines: String) -> String {
+    ///   - isPreferred: Whether this node wins an election against another one with the same log.
+    func patroni(nodes: [NodeID], engines: String, isPreferred: Bool) -> String {
         let host = EngineAddress.host(of: node)
         func login(_ role: String) -> ConfigValue {
             [
@@ -109,7 +110,8 @@ struct EngineConfiguration {
                 "protocol": "https",
                 "cacert": "/config/ca.pem", "cert": "/config/cert.pem", "key": "/config/key.pem",
             ],
-            "tags": ["engines": .text(engines)], "watchdog": ["mode": "off"], "postgresql": postgres,
+            "tags": ["engines": .text(engines), "failover_priority": isPreferred ? 2 : 1], "watchdog": ["mode": "off"],
+            "postgresql": postgres,
         ]
         // Without this section, Patroni never makes an empty database. It only copies the primary's.
         if plan.parent == nil, plan.isUpgrade != true {

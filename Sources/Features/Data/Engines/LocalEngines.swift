@@ -21,6 +21,8 @@ struct LocalEngines {
         /// Whether the records say that an etcd of this generation has run.
         let isFounded: Bool
         let needsPostgres: Bool
+        /// Whether this node is in service, and has room.
+        let isPreferred: Bool
         /// Whether this node's etcd answers.
         let isEtcdUp: Bool
     }
@@ -237,7 +239,7 @@ struct LocalEngines {
             return running == nil ? () : try await change("stop", "postgres")
         }
         let text = EngineConfiguration(plan: inputs.plan, node: inputs.node).patroni(
-            nodes: Array(inputs.addresses.keys), engines: tag)
+            nodes: Array(inputs.addresses.keys), engines: tag, isPreferred: inputs.isPreferred)
         // SIGHUP would end a Patroni that is still starting.
         let isStarted = running == "\(inputs.plan.generation) \(file)"
         guard !isStarted || cluster.servers[inputs.node] != nil && written["patroni.yml"] != text else { return }

@@ -69,9 +69,10 @@ struct PostgresAdmin {
     }
 
     /// On the primary: makes a replica the primary. No commit is lost.
-    func switchOver(to successor: NodeID) async throws(DataFailure) {
-        try await client.patroni(
-            "switchover",
-            ["leader": .text(EngineAddress.name(of: node)), "candidate": .text(EngineAddress.name(of: successor))])
+    ///
+    /// It names no candidate, because Patroni promotes one without comparing the replicas' logs. If the primary crashes
+    /// meanwhile, the other replica may be the only one with a commit.
+    func switchOver() async throws(DataFailure) {
+        try await client.patroni("switchover", ["leader": .text(EngineAddress.name(of: node))])
     }
 }
