@@ -183,8 +183,13 @@ class DataSite(Site):
         finally:
             writer.is_stopped = True
             thread.join(60)
+        self.check_rows(app, writer)
+
+    def check_rows(self, app: str, writer: "Writer") -> None:
+        confirmed = set(writer.confirmed)
         stored = self.rack.wait_until(lambda: self.sql(app, "select n from rows"), "the rows are read")
-        assert set(writer.confirmed) - set(map(int, stored.split())) == set()
+        lost = sorted(confirmed - set(map(int, stored.split())))
+        assert not lost, f"confirmed rows are lost: {lost}"
 
 
 class Writer:

@@ -81,6 +81,7 @@ def test_three_nodes_go_on_without_any_one(deb, kind):
                 writer.wait_for_writes()
                 role = "primary" if victim is primary else "replica"
                 print(f"{fault.__name__} of a {role}: no writes for {writer.longest_pause(start):.1f} s")
+                site.check_rows("shop", writer)
             site.wait_copies()
 
 
