@@ -118,6 +118,27 @@ def test_drain_and_reboot_move_the_primary_first_and_a_lost_etcd_joins_again(deb
 
 
 @pytest.mark.longest(600)
+@pytest.mark.parametrize("index", [0, 1])
+def test_a_switchover_never_promotes_a_replica_that_lacks_a_commit(deb, index):
+    with data_site(3, deb) as site:
+        site.add_engines()
+        site.add_database("shop")
+        with site.writing("shop") as writer:
+            primary = site.wait_copies()
+            states = [copy for copy in site.data()["copies"] if copy["state"] == "replica"]
+            name = sorted(states, key=lambda copy: copy["node"])[index]["name"]
+            lagging = next(machine for machine in site.machines if machine.name == name)
+            rule = f"to {lagging.address} ipproto tcp sport 7393 blackhole".split()
+            ip("rule", "add", *rule, inside=primary.namespace)
+            # This row only reaches the other replica.
+            site.sql("shop", "insert into rows values (0)", primary)
+            writer.confirmed[0] = time.monotonic()
+            site.bramble("drain", primary.name)
+            ip("rule", "delete", *rule, inside=primary.namespace)
+            assert site.wait_copies() is not primary
+
+
+@pytest.mark.longest(600)
 def test_with_two_nodes_the_vote_follows_the_primary_and_the_owner_can_take_over(deb):
     with data_site(2, deb) as site:
         site.add_engines()
