@@ -186,10 +186,11 @@ def test_a_spare_node_takes_the_place_of_one_that_stays_off(deb):
         with site.writing("shop"):
             gone = site.wait_copies()
             spare = site.add_machine()
-            site.cut_power(gone)
-            site.wait_for_condition("database_degraded", gone.name)
-            assert site.engine_process(spare) == "0"
             others = [machine for machine in site.machines if machine is not gone]
+            site.first = others[0]
+            site.cut_power(gone)
+            site.wait_for_condition("node_gone", "")
+            assert site.engine_process(spare) == "0"
             site.wait_copies(*others, timeout=800)
             site.power_on(gone)
             site.rack.wait_until(lambda: site.sql("shop", "select 1", gone), "it leads to the primary", 120)
