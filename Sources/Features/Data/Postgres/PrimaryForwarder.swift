@@ -91,7 +91,7 @@ final class PrimaryForwarder: Sendable {
                     server.close(promise: nil)
                     return retry()
                 }
-                let handlers = GlueHandler.pair(isEncrypted: (false, false))
+                let handlers = GlueHandler.pair(isEncrypted: (false, false), quickAck: false)
                 try? client.pipeline.syncOperations.addHandler(handlers.0)
                 try? server.pipeline.syncOperations.addHandler(handlers.1)
             }

@@ -8,15 +8,23 @@ package final class GlueHandler: ChannelInboundHandler {
 
     /// Whether the channel uses TLS. The TLS handler takes a `ByteBuffer`, and a plain socket takes `IOData`.
     private let isEncrypted: Bool
+    private let usesQuickAck: Bool
     private var partner: GlueHandler?
     private var context: ChannelHandlerContext?
     private var hasPendingRead = false
 
-    private init(isEncrypted: Bool) { self.isEncrypted = isEncrypted }
+    private init(isEncrypted: Bool, quickAck: Bool) {
+        (self.isEncrypted, usesQuickAck) = (isEncrypted, quickAck && !isEncrypted)
+    }
 
     /// Creates a matched pair for two channels on the same event loop.
-    package static func pair(isEncrypted: (Bool, Bool)) -> (GlueHandler, GlueHandler) {
-        let pair = (GlueHandler(isEncrypted: isEncrypted.0), GlueHandler(isEncrypted: isEncrypted.1))
+    /// - Parameter quickAck: Whether plain channels use `QuickAck`. That costs a system call and a packet for each read,
+    ///   and only helps a program that doesn't set `TCP_NODELAY`.
+    package static func pair(isEncrypted: (Bool, Bool), quickAck: Bool) -> (GlueHandler, GlueHandler) {
+        let pair = (
+            GlueHandler(isEncrypted: isEncrypted.0, quickAck: quickAck),
+            GlueHandler(isEncrypted: isEncrypted.1, quickAck: quickAck)
+        )
         (pair.0.partner, pair.1.partner) = (pair.1, pair.0)
         return pair
     }
@@ -33,7 +41,7 @@ package final class GlueHandler: ChannelInboundHandler {
 
     package func channelReadComplete(context: ChannelHandlerContext) {
         partner?.context?.flush()
-        if !isEncrypted { QuickAck.enable(context.channel) }
+        if usesQuickAck { QuickAck.enable(context.channel) }
         hasPendingRead = true
         readIfPartnerWritable()
     }

@@ -79,7 +79,7 @@ final class PeerTunnelServerHandler: ChannelInboundHandler, RemovableChannelHand
 
     /// Confirms the tunnel, and replaces this handler with a pair of `GlueHandler`s.
     private func startRelaying(_ app: any Channel, _ context: ChannelHandlerContext) {
-        let (peerSide, appSide) = GlueHandler.pair(isEncrypted: (true, false))
+        let (peerSide, appSide) = GlueHandler.pair(isEncrypted: (true, false), quickAck: true)
         do {
             context.writeAndFlush(wrapOutboundOut(ByteBuffer(integer: PeerTunnelStatus.open.rawValue)), promise: nil)
             let pipeline = context.pipeline.syncOperations
