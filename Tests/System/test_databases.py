@@ -151,6 +151,15 @@ def test_a_container_reaches_its_database_and_another_home_passes_its_requests_t
         assert parents.first.run("systemctl", "is-active", "bramble-app@shop").returncode != 0
         assert "app_down" not in {item["code"] for item in parents.first.status().report.get("conditions", [])}
 
+        def warning():
+            return site.first.run("bramble", "database", "url", "shop", check=True).stderr
+
+        site.bramble("config", "set", "app.shop.home", "parents")
+        assert "runs in the home parents" in warning()
+        site.bramble("config", "set", "app.shop.home", "home")
+        assert warning() == ""
+        site.rack.wait_until(lambda: site.rack.http("/shop/", parents.first.address).status == 200, "it is back", 120)
+
         site.cut_power(site.first)
         parents.wait_for_condition("app_down", "the home that has its data")
         assert site.rack.http("/shop/", parents.first.address, timeout=30).status == 503

@@ -18,6 +18,8 @@ struct GetDatabaseLogin: ControlOperation {
         let variables: [String: String]
         /// The URL for the LAN; nil while `database.port` isn't set.
         let lan: String?
+        /// The home that runs the app, if it isn't this one.
+        let otherHome: String?
     }
 
     static let signature = Signature.flat("database-login", output: ["login"])
@@ -115,7 +117,9 @@ struct DataOperations: Sendable {
         let host = node.floatingAddresses.map(\.address.ip).first { $0.isIPv4 } ?? context.apps.shareAddress
         let port = context.node.view.configuration.databasePort
         let lan = database.variables(in: plan, host: host?.description ?? "localhost", port: port)["DATABASE_URL"]
-        return .init(variables: database.variables(in: plan), lan: port == 0 ? nil : lan)
+        return .init(
+            variables: database.variables(in: plan), lan: port == 0 ? nil : lan,
+            otherHome: DataHome(context).apps(at: .elsewhere).first { $0.name == app }?.home)
     }
 
     private func delete(_ request: DeleteDatabase) async throws -> String {

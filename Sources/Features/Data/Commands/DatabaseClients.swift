@@ -15,7 +15,13 @@ struct DatabaseOptions: ParsableArguments {
     private static let client = "/usr/lib/bramble/data/client"
 
     func login() throws -> GetDatabaseLogin.Output {
-        try daemon.send(GetDatabaseLogin(app: app), timeout: GetDatabaseLogin.timeout)
+        let login = try daemon.send(GetDatabaseLogin(app: app), timeout: GetDatabaseLogin.timeout)
+        if let home = login.otherHome {
+            Output.writeDiagnostic(
+                "The app \(app) runs in the home \(TerminalText.escape(home)), with the database there. "
+                    + "This is the one that it has left here.")
+        }
+        return login
     }
 
     /// Replaces this process with a client, which is logged in as the app.
