@@ -164,7 +164,7 @@ package final class DataJob: HandoverJob {
             let (record, home) = (context.node.records.dataPlan, DataHome(context))
             state.update {
                 $0.adopt(record)
-                $0.needsPostgres = home.needsPostgres || MonotonicClock.now() < demand.postgresUntil
+                $0.runsPostgres = home.needsPostgres || MonotonicClock.now() < demand.postgresUntil
                 if MonotonicClock.now() > $0.departureEnd { $0.departure = nil }
             }
             let isUsed = !home.apps(at: .here).isEmpty

@@ -28,7 +28,8 @@ struct DataClusterTests {
     func keys() {
         let cluster = cluster(tags: ["", "", ""])
         #expect(cluster.placement.primary == Self.nodes[1] && cluster.databases == ["shop": 7])
-        #expect(cluster.lag(of: Self.nodes[0]) == 40 && cluster.successor(among: [Self.nodes[2]]) == Self.nodes[2])
+        #expect(cluster.lag(of: Self.nodes[0]) == 40 && cluster.hasSuccessor(among: [Self.nodes[2]]))
+        #expect(!cluster.hasSuccessor(among: [Self.nodes[1]]))
         #expect(cluster.needsStrictMode && !cluster.isStrict)
     }
 

@@ -24,11 +24,11 @@ struct ClusterObserver {
             let addresses = EngineAddress.addresses(in: snapshot)
             let present = Set(snapshot.members.filter(\.state.isPresent).map(\.id))
             let cluster = await read(addresses, present: present, own: snapshot.session.node)
-            let primary = state.value.needsPostgres ? await findPrimary(in: cluster, addresses, present: present) : nil
+            let primary = state.value.runsPostgres ? await findPrimary(in: cluster, addresses, present: present) : nil
             forwarder.setPrimary(primary.flatMap { addresses[$0] })
             state.update {
                 ($0.cluster, $0.lastCluster, $0.primary) = (cluster, cluster ?? $0.lastCluster, primary)
-                let isWorking = $0.needsPostgres ? primary != nil : cluster != nil
+                let isWorking = $0.runsPostgres ? primary != nil : cluster != nil
                 $0.searchingSince = isWorking ? nil : $0.searchingSince ?? MonotonicClock.now()
             }
         } while await sleepUnlessCancelled(

@@ -92,8 +92,8 @@ struct DataCluster: Equatable, Sendable {
         return ahead > own ? ahead - own : 0
     }
 
-    /// Returns the replica that should take over from the primary, among `nodes`.
-    func successor(among nodes: [NodeID]) -> NodeID? {
-        synchronous.first { nodes.contains($0) && placement.copies.contains($0) && servers[$0]?.isStreaming == true }
+    /// Whether one of `nodes` has a replica that can take over from the primary.
+    func hasSuccessor(among nodes: [NodeID]) -> Bool {
+        synchronous.contains { nodes.contains($0) && placement.copies.contains($0) && servers[$0]?.isStreaming == true }
     }
 }

@@ -95,7 +95,7 @@ struct DataRunner: Sendable {
                 plan: plan, node: own, addresses: EngineAddress.addresses(in: node), cluster: cluster,
                 credentials: credentials,
                 isFounded: node.records.value(String.self, at: DataPlan.foundedKey) == plan.generation,
-                needsPostgres: state.value.needsPostgres, isPreferred: !isLeaving(node) && DataHelper.hasRoom,
+                runsPostgres: state.value.runsPostgres, isPreferred: !isLeaving(node) && DataHelper.hasRoom,
                 isEtcdUp: isEtcdFine ? true : await client.hasEtcd(at: .v4(0x7F00_0001)))
             try await engines.reconcile(inputs, engines: newest, client: client)
             state.update { $0.awaitsHandover = engines.awaitsHandover }
@@ -106,12 +106,12 @@ struct DataRunner: Sendable {
 
     /// Whether the primary should leave this node, and a suitable one can take it.
     private func shouldSwitchOver(in cluster: DataCluster, _ node: NodeSnapshot) async -> Bool {
-        guard cluster.successor(among: node.othersInService) != nil else { return false }
+        guard cluster.hasSuccessor(among: node.othersInService) else { return false }
         if isLeaving(node) || state.value.awaitsHandover { return true }
         // On a full card, PostgreSQL refuses new rows, but runs on.
         guard !DataHelper.hasRoom else { return false }
         let roomy = await context.peers.dataSupport().filter(\.support.hasRoom).map(\.node)
-        return cluster.successor(among: node.othersInService.filter(roomy.contains)) != nil
+        return cluster.hasSuccessor(among: node.othersInService.filter(roomy.contains))
     }
 
     private func runPostgres() async {
@@ -119,7 +119,7 @@ struct DataRunner: Sendable {
         var admin = PostgresAdmin(plan: plan, node: own, client: client, records: context.node, logger: context.logger)
         await context.repeatTask("postgres", state, interval: .milliseconds(250)) { node throws(DataFailure) in
             let state = state.value
-            guard let cluster = state.cluster, state.needsPostgres else { return }
+            guard let cluster = state.cluster, state.runsPostgres else { return }
             try await admin.repairReplica(
                 in: cluster, primary: state.primary.flatMap { EngineAddress.addresses(in: node)[$0] })
             guard state.primary == own else { return self.state.update { $0.isSwitchingOver = false } }

@@ -14,7 +14,7 @@ struct DataState: Equatable, Sendable {
     /// The node whose PostgreSQL takes writes, as far as this node can reach it.
     var primary: NodeID?
     /// Whether an app has a database, or a command needs an unused one. Otherwise only etcd runs.
-    var needsPostgres = false
+    var runsPostgres = false
     /// Since when this node has had no primary, or without databases no majority.
     var searchingSince: Instant?
     var hasEngines = false
@@ -52,7 +52,7 @@ struct DataState: Equatable, Sendable {
     func hasMovableRole(on node: NodeID, others: [NodeID], at now: Instant) -> Bool {
         guard let cluster = lastCluster else { return false }
         if folders.values.contains(where: { $0.isMovable || $0.role == .moving }) { return true }
-        if needsPostgres {
+        if runsPostgres {
             guard departure != .daemon else { return false }
             guard let primary else { return searchingSince.map { $0.duration(to: now) < .seconds(15) } == true }
             if primary == node {

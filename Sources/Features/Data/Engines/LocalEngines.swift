@@ -20,7 +20,7 @@ struct LocalEngines {
         let credentials: DataCredentials
         /// Whether the records say that an etcd of this generation has run.
         let isFounded: Bool
-        let needsPostgres: Bool
+        let runsPostgres: Bool
         /// Whether this node is in service, and has room.
         let isPreferred: Bool
         /// Whether this node's etcd answers.
@@ -148,7 +148,7 @@ struct LocalEngines {
         status = try await currentStatus()
         let tag = newest.release.short
         let turn =
-            inputs.needsPostgres
+            inputs.runsPostgres
             ? UpgradeTurn(of: inputs.node, to: tag, in: inputs.cluster)
             : UpgradeTurn(ofEtcdOn: inputs.node, to: tag, in: inputs.cluster)
         let earlier = (status.running[.postgres] ?? status.running[.etcd]).flatMap { ObjectID($0.suffix(64)) }.flatMap {
@@ -232,7 +232,7 @@ struct LocalEngines {
 
     private mutating func reconcilePostgres(_ inputs: Inputs, file: ObjectID, tag: String) async throws(DataFailure) {
         let running = try await currentStatus().running[.postgres]
-        guard inputs.needsPostgres else { return running == nil ? () : try await change("stop", "postgres") }
+        guard inputs.runsPostgres else { return running == nil ? () : try await change("stop", "postgres") }
         // Without a majority, Patroni knows best what is safe.
         guard let cluster = inputs.cluster, cluster.patroniConfig != nil else { return }
         guard cluster.placement.copies.contains(inputs.node) || cluster.placement.primary == inputs.node else {
