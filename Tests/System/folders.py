@@ -79,6 +79,10 @@ class Book:
     def versions(self, kind: str) -> list[dict[str, Any]]:
         return [version for version in self.status()["versions"] if version["kind"] == kind]
 
+    def kept_rows(self) -> set[int]:
+        """The rows of a kept version. A node lists another one's after its next poll."""
+        return self.rows(self.rack.wait_until(lambda: self.versions("kept"), "a version is kept")[0]["id"])
+
     def wait_copies(self, *machines: Machine) -> Machine:
         """Waits until exactly these nodes, or all, have a current copy, and the app answers. Returns its owner."""
         expected = {machine.name: machine for machine in machines or self.site.machines}

@@ -135,7 +135,7 @@ def test_with_two_nodes_the_vote_follows_the_folder_and_the_owner_can_take_over(
         assert book.rows() >= {1, 2}
         site.power_on(second)
         assert book.wait_copies() is first
-        assert 3 in book.rows() or 3 in book.rows(book.versions("kept")[0]["id"])
+        assert 3 in book.rows() or 3 in book.kept_rows()
 
 
 @pytest.mark.longest(900)
@@ -161,8 +161,8 @@ def test_no_node_starts_without_a_copy_until_the_owner_says_so(deb):
 
         site.bramble("folder", "choose", "book", site.first.name)
         site.rack.wait_until(lambda: book.post("3"), "it starts anew", 60)
-        site.wait_for_condition("folder_degraded", old.name)
+        assert {"name": old.name, "state": "down"}.items() <= book.status()["copies"][0].items()
         site.power_on(old)
         book.wait_copies()
         assert book.rows() == {3}
-        assert book.rows(book.versions("kept")[0]["id"]) == {1}
+        assert book.kept_rows() == {1}

@@ -193,7 +193,7 @@ def test_a_backup_comes_back_on_a_blank_node_and_another_home_passes_requests_on
         assert "The folder of book is restored" in site.bramble(*restore, "--app-state")
         book.post("3")
         assert book.rows() == {1, 3}
-        assert book.rows(site.rack.wait_until(lambda: book.versions("kept"), "it is kept")[0]["id"]) == {1, 2}
+        assert book.kept_rows() == {1, 2}
 
         parents = site.add_home()
         invitation = site.first.run("bramble", "home", "invite", "parents", "--address", site.first.address, "--json")

@@ -35,7 +35,7 @@ def test_a_card_opens(deb, path):
         site.rack.wait_until(lambda: site.data().get("needs_engines"), "it knows its apps")
         site.add_engines()
         book = check(site)
-        assert book.rows(book.versions("kept")[0]["id"]) == {1, 2}
+        assert book.kept_rows() == {1, 2}
 
 
 def test_a_backup_opens(deb, path):
