@@ -145,11 +145,16 @@ def test_a_container_reaches_its_database_and_another_home_passes_its_requests_t
         invitation = site.first.run("bramble", "home", "invite", "parents", "--address", site.first.address, "--json")
         parents.bramble("home", "join", json.loads(invitation.stdout)["code"], "--yes")
         parents.wait_live("other")
+
+        def is_up():
+            codes = {item["code"] for item in parents.first.status().report.get("conditions", [])}
+            return site.rack.http("/shop/", parents.first.address).status == 200 and "app_down" not in codes
+
         site.rack.wait_until(lambda: parents.data()["databases"] == [{"app": "shop", "home": "home"}], "it is claimed")
         site.rack.wait_until(lambda: site.rack.http("/shop/", parents.first.address).status == 200, "it is passed on")
         assert parents.engine_process(parents.first, "etcd") == "0"
         assert parents.first.run("systemctl", "is-active", "bramble-app@shop").returncode != 0
-        assert "app_down" not in {item["code"] for item in parents.first.status().report.get("conditions", [])}
+        assert is_up()
 
         def warning():
             return site.first.run("bramble", "database", "url", "shop", check=True).stderr
@@ -158,7 +163,7 @@ def test_a_container_reaches_its_database_and_another_home_passes_its_requests_t
         assert "runs in the home parents" in warning()
         site.bramble("config", "set", "app.shop.home", "home")
         assert warning() == ""
-        site.rack.wait_until(lambda: site.rack.http("/shop/", parents.first.address).status == 200, "it is back", 120)
+        site.rack.wait_until(is_up, "it is back", 120)
 
         site.cut_power(site.first)
         parents.wait_for_condition("app_down", "the home that has its data")
