@@ -153,6 +153,7 @@ def test_no_node_starts_without_a_copy_until_the_owner_says_so(deb):
             lambda: "".join(it.journal() for it in site.machines).count("votes in") == 2, "three vote", 180
         )
         site.wait_for_condition("database_local", "more than the card has")
+        site.wait_for_condition("folder_degraded", "Only one card has the latest changes")
         site.cut_power(old)
         for machine in site.machines[1:]:
             machine.run("umount", "/var/lib/bramble-data/folders", check=True)
