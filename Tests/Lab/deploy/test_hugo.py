@@ -5,7 +5,7 @@ from deploy import fetcher
 from deploy.hugo_releases import LATEST, add_release, serving
 from deploy.sources import cluster_of
 from harness.git_clone import Clone
-from harness.gitea import USER, Gitea
+from harness.gitea import Gitea
 from harness.sandboxes import Sandboxes
 
 SITE = {"hugo.toml": 'theme = "plain"\n', "content/plums.md": "Ripe"}
@@ -34,7 +34,7 @@ def test_a_new_source_follows_the_default_branch_also_when_it_is_added_again(one
     cluster, blog = one
     blog.push({"index.html": "leftover"}, branch="master")
     blog.push({"index.html": "pages"}, branch="gh-pages")
-    blog.gitea.api("PATCH", f"/repos/{USER}/blog", {"default_branch": "gh-pages"})
+    blog.set_default_branch("gh-pages")
     for _ in range(2):
         assert "follows the branch gh-pages" in cluster.bramble("source", "add", blog.url)
         assert cluster.page() == "pages" and cluster.source()["webhook"]

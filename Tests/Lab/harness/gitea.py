@@ -181,6 +181,12 @@ class Repository:
         self.git("push", "--force", "origin", f"HEAD:refs/heads/{branch}")
         return commit
 
+    def set_default_branch(self, branch: str) -> None:
+        """Changes the default branch. Gitea sets it too, when a background queue handles the first push."""
+        path = f"/repos/{USER}/{self.name}"
+        self.gitea.lab.wait_until(lambda: not self.gitea.api("GET", path)["empty"], "Gitea has handled the first push")
+        self.gitea.api("PATCH", path, {"default_branch": branch})
+
     def delete_branch(self, branch: str) -> None:
         """Deletes a branch at the server. Gitea refuses that for `main`."""
         self.git("push", "origin", "--delete", branch)

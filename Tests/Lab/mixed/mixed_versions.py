@@ -22,7 +22,7 @@ from harness.dashboard_access import new_cluster, power_on, role, scoped_token, 
 from harness.first_password import assert_closed, gather
 from harness.floating import neighbour
 from harness.garage import garage
-from harness.gitea import USER, Gitea
+from harness.gitea import Gitea
 from harness.leases import lease, wait_leased
 from harness.pairing import KEYLESS, close, one_cluster, pairing
 from harness.programs import SETTINGS as APP
@@ -145,7 +145,7 @@ def test_a_source_keeps_its_branch_and_its_hugo_after_an_update_and_a_restore(si
         blog = gitea.repository("blog")
         for branch in ("main", "gh-pages"):
             blog.push({"hugo.toml": "", "layouts/index.html": branch}, branch=branch)
-        gitea.api("PATCH", f"/repos/{USER}/blog", {"default_branch": "gh-pages"})
+        blog.set_default_branch("gh-pages")
         cluster.start()
         single.wait_formed()
         cluster.bramble("source", "add", blog.url, "--build", "hugo", "--folder", "public")
