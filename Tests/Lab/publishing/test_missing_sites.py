@@ -206,7 +206,8 @@ def test_a_node_that_stops_finishes_the_downloads_that_were_passed_on_to_it():
     with Lab(2, SHARED) as lab, contextlib.closing(http.client.HTTPConnection(BLOG)) as browser:
         start_with_small_holder(lab)
         small, other = lab.nodes
-        publish(other, BLOG, "blog", megabytes=30)
+        # More than the socket buffers on the way hold. Since Linux 6.16, a receive buffer grows to 32 MB.
+        publish(other, BLOG, "blog", megabytes=48)
         moved(lab, small)
         connect(lab, browser, small.address)
         browser.request("GET", "/large")
