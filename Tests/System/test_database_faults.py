@@ -226,3 +226,24 @@ def test_all_nodes_are_replaced_one_by_one_and_then_swap_their_addresses_in_a_po
             for machine in site.machines:
                 site.power_on(machine)
             site.wait_copies()
+
+
+@pytest.mark.longest(600)
+def test_the_first_start_is_repeated_after_a_power_cut(deb):
+    with data_site(3, deb) as site:
+        site.add_engines()
+        site.add("shop", port=8100, database="postgres")
+
+        def find_initdb():
+            cards = {machine: Path(machine.path("/card/bramble-data")) for machine in site.machines}
+            return next((machine for machine, card in cards.items() if any(card.glob("*/postgres/PG_VERSION"))), None)
+
+        founder = site.rack.wait_until(find_initdb, "initdb has started", 180)
+        founder.systemctl("kill", "--signal=STOP", "bramble-engine-postgres")
+        founder.run("sync", "--file-system", "/card", check=True)
+        site.cut_power(*site.machines)
+        for machine in site.machines:
+            site.power_on(machine)
+        site.wait_copies(timeout=240)
+        assert site.rack.wait_until(lambda: site.sql("shop", "select 1"), "shop has a database", 90) == "1"
+        assert "was interrupted" in "".join(machine.journal() for machine in site.machines)

@@ -33,6 +33,23 @@ struct DataClusterTests {
         #expect(cluster.needsStrictMode && !cluster.isStrict)
     }
 
+    @Test("A claimed bootstrap is idle only while every copy's Patroni says so")
+    func bootstrap() {
+        func isIdle(claim: String?, _ states: [String]) -> Bool {
+            var keys = ["/bramble/copies": Self.nodes.map(\.description).joined(separator: " ")]
+            keys["/service/bramble/initialize"] = claim
+            for (node, state) in zip(Self.nodes, states) {
+                keys["/service/bramble/members/\(EngineAddress.name(of: node))"] = #"{"state":"\#(state)"}"#
+            }
+            return DataCluster(keys: keys, members: [], endpoint: .v4(1)).isBootstrapIdle
+        }
+        let stopped = ["stopped", "stopped", "stopped"]
+        #expect(isIdle(claim: "", stopped))
+        #expect(!isIdle(claim: nil, stopped) && !isIdle(claim: "7455", stopped))
+        #expect(!isIdle(claim: "", ["stopped", "initializing new cluster", "stopped"]))
+        #expect(!isIdle(claim: "", ["stopped", "stopped"]))
+    }
+
     @Test("New engines go to one replica after the other, each once the others stream, and to the primary last")
     func upgrade() {
         func turns(_ cluster: DataCluster) -> [UpgradeTurn] {

@@ -29,6 +29,7 @@ struct DataCluster: Equatable, Sendable {
     static let databasesKey = "/bramble/databases"
     static let enginesPrefix = "/bramble/engines/"
     static let patroniConfigKey = patroniPrefix + "config"
+    static let initializeKey = patroniPrefix + "initialize"
     private static let patroniPrefix = "/service/\(scope)/"
 
     var placement = Placement()
@@ -44,6 +45,8 @@ struct DataCluster: Equatable, Sendable {
     var patroniConfig: String?
     /// Whether they make a commit wait for a replica even if none is there.
     var isStrict = false
+    /// Whether a Patroni has claimed the first `initdb`, and hasn't finished it. No app can have written yet.
+    var isBootstrapping = false
     /// The etcd that has answered.
     let endpoint: IPAddress
 
@@ -62,6 +65,7 @@ struct DataCluster: Equatable, Sendable {
             enum CodingKeys: String, CodingKey { case isStrict = "synchronous_mode_strict" }
         }
         self.endpoint = endpoint
+        isBootstrapping = keys[Self.initializeKey] == ""
         isStrict = decode(Config.self, Self.patroniConfigKey)?.isStrict == true
         placement = Placement(
             copies: (keys[Self.copiesKey] ?? "").split(separator: " ").compactMap { NodeID($0) }, members: members,
@@ -83,6 +87,9 @@ struct DataCluster: Equatable, Sendable {
     var needsStrictMode: Bool {
         placement.copies.count == Placement.maxCopies && (isStrict || placement.survivesAnyLoss && !synchronous.isEmpty)
     }
+
+    /// Whether the bootstrap is claimed, but every copy's Patroni is running and idle.
+    var isBootstrapIdle: Bool { isBootstrapping && placement.copies.allSatisfy { servers[$0]?.state == "stopped" } }
 
     /// Returns how many bytes of the log a replica lacks; nil if that isn't known.
     func lag(of node: NodeID) -> UInt64? {

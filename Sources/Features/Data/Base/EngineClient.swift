@@ -37,6 +37,16 @@ struct EngineClient: Sendable {
         try await etcd("kv/put", ["key": .base64(key), "value": .base64(value)], at: cluster.endpoint)
     }
 
+    /// Deletes the claim of a bootstrap, unless that has finished meanwhile.
+    func cancelBootstrap(in cluster: DataCluster) async throws(DataFailure) {
+        let key = ConfigValue.base64(DataCluster.initializeKey)
+        let transaction: ConfigValue = [
+            "compare": [["key": key, "target": "VALUE", "value": ""]],
+            "success": [["request_delete_range": ["key": key]]],
+        ]
+        try await etcd("kv/txn", transaction, at: cluster.endpoint)
+    }
+
     func execute(_ step: Placement.Step, in cluster: DataCluster) async throws(DataFailure) {
         let ip = cluster.endpoint
         switch step {

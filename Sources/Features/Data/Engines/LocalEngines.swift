@@ -244,6 +244,10 @@ struct LocalEngines {
         let isStarted = running == "\(inputs.plan.generation) \(file)"
         guard !isStarted || cluster.servers[inputs.node] != nil && written["patroni.yml"] != text else { return }
         try await write(text, to: "patroni.yml")
+        // Patroni can't resume an interrupted bootstrap, and would use a database that lacks its roles.
+        if running == nil, cluster.isBootstrapping, cluster.databases == nil {
+            try await change("abandon", inputs.plan.generation)
+        }
         try await isStarted ? change("reload") : change("start", "postgres", inputs.plan.generation, "\(file)")
     }
 
