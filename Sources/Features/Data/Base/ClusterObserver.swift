@@ -11,7 +11,11 @@ struct ClusterObserver {
     let forwarder: PrimaryForwarder
     let state: LatestValue<DataState>
 
-    private static let interval = (usual: Duration.seconds(1), searching: Duration.milliseconds(250))
+    /// Polls faster while a failover is likely. A start or an outage can take much longer, and needs the CPU.
+    private var interval: Duration {
+        let isFailingOver = state.value.searchingSince.map { $0.duration(to: MonotonicClock.now()) < .seconds(40) }
+        return isFailingOver == true ? .milliseconds(250) : .seconds(1)
+    }
 
     /// Runs until the task is cancelled.
     func run() async {
@@ -31,8 +35,7 @@ struct ClusterObserver {
                 let isWorking = $0.runsPostgres ? primary != nil : cluster != nil
                 $0.searchingSince = isWorking ? nil : $0.searchingSince ?? MonotonicClock.now()
             }
-        } while await sleepUnlessCancelled(
-            state.value.searchingSince == nil ? Self.interval.usual : Self.interval.searching)
+        } while await sleepUnlessCancelled(interval)
     }
 
     /// Asks the local etcd, then those on present nodes, and then the others.
