@@ -43,14 +43,15 @@ struct ClusterAdmin {
     let logger: Logger
     /// The runs of the nodes that have said that they can keep a copy.
     private(set) var ready: Set<Session> = []
-    private(set) var bootstrapIdleSince: Instant?
+    /// Only counts while etcd has a majority.
+    var bootstrapIdleSince: Instant?
 
     /// How long a node with a copy may be off, or unable to run it, before a spare one takes its place.
     private static let maxAbsence = Duration.seconds(600)
     /// How long after its start a node may not know all others.
     private static let minUptime = Duration.seconds(5)
     /// Longer than Patroni's `ttl`, so that the state from before a power cut has expired.
-    private static let bootstrapTimeout = Duration.seconds(30)
+    private static let maxBootstrapIdle = Duration.seconds(30)
 
     /// Makes the next change, if this node is the one to do that.
     mutating func step(in cluster: DataCluster, _ node: NodeSnapshot) async throws(DataFailure) {
@@ -71,7 +72,7 @@ struct ClusterAdmin {
             try await client.put(config, at: DataCluster.patroniConfigKey, in: cluster)
         }
         // Patroni's claim has no lease. After a power cut, or a lost response to the claim, all would wait for ever.
-        if let bootstrapIdleSince, bootstrapIdleSince.duration(to: now) > Self.bootstrapTimeout {
+        if let bootstrapIdleSince, bootstrapIdleSince.duration(to: now) > Self.maxBootstrapIdle {
             logger.warning("the first start of the databases was interrupted, so it begins again")
             try await client.cancelBootstrap(in: cluster)
             self.bootstrapIdleSince = nil

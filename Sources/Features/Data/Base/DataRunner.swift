@@ -32,7 +32,7 @@ struct DataRunner: Sendable {
             group.addTask { await keepRecords() }
             group.addTask { await measureWear() }
             await context.repeatTask("members", state) { node throws(DataFailure) in
-                guard var cluster = state.value.cluster else { return }
+                guard var cluster = state.value.cluster else { return admin.bootstrapIdleSince = nil }
                 // With databases, only their primary may decide where the vote and the copies go.
                 if DataHome(context).needsPostgres {
                     cluster.placement.owners = []
