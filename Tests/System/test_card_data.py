@@ -79,7 +79,7 @@ def test_both_survive_a_power_cut(tmp_path, monkeypatch):
             dashboard.go("apps/book")
             dashboard.button("Use this one").first.click()
             dashboard.button("Use it").click()
-            expect(page.get_by_text("Runs the app")).to_be_visible()
+            expect(page.get_by_text("Runs the app", exact=True)).to_be_visible()
             dashboard.errors.clear()
 
         bench.wait_until(lambda: sign("") == "", "the app answers", BOOT)
