@@ -19,7 +19,7 @@ public enum Daemon {
         let logger = Logger(label: "bramble") { _ in DaemonLogHandler(threshold: threshold, writer: writer) }
         // SIGHUP must not kill the daemon before the reload service runs, or in fallback mode.
         signal(SIGHUP, SIG_IGN)
-        logger.notice("bramble \(Version.current) starts")
+        logger.notice("bramble \(Version.full) starts")
         let stopSignals = StopSignalHandler()
         while await !stopSignals.isStopRequested {
             do {

@@ -20,7 +20,7 @@ struct Bramble: AsyncParsableCommand {
               sudo bramble status --watch
               sudo bramble key new --write /etc/bramble/bramble.toml
             """,
-        version: "bramble \(Version.current)",
+        version: "bramble \(Version.full)",
         subcommands: helpOrder.sorted(coreCommands + Features.all.flatMap { $0.commands }) {
             $0.configuration.commandName ?? ""
         })

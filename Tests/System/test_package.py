@@ -43,6 +43,9 @@ def test_installed_it_serves_a_page_with_nothing_configured(plain, deb):
     assert plain.shown("ActiveState") == "active"
     assert plain.systemctl("is-enabled", "bramble.service") == "enabled"
     assert plain.status().signal == "pairing"
+    version = plain.run("dpkg-query", "-W", "-f", "${Version}", "bramble").stdout
+    assert plain.run("bramble", "--version").stdout == f"bramble {version}\n"
+    assert plain.status().report["node"]["version"] == version
     assert plain.run("stat", "-c", "%A %U %G", "/etc/bramble/bramble.toml").stdout.strip() == "-rw-r----- root bramble"
     check = plain.run("bramble", "check")
     assert check.returncode == 0, check.stdout + check.stderr

@@ -57,7 +57,7 @@ final class DrillJob: Job, BrowserProbe {
             if let offered { follow(offered) }
             return .init(drill: report.value)
         case .describe:
-            return .init(message: (MachineDescription.read() + ["Bramble \(Version.current)"]).joined(separator: ", "))
+            return .init(message: (MachineDescription.read() + ["Bramble \(Version.full)"]).joined(separator: ", "))
         case .visit(let address, let holder): return .init(message: try await visitor.visit(address, of: holder))
         case .visitOutside: return .init(message: try await visitor.visitOutside())
         }

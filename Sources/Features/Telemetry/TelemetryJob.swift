@@ -19,7 +19,7 @@ final class TelemetryJob: Job, HardwareWatcher {
         events = EventService(context)
         inbox = context.telemetry.inbox
         let name = context.node.view.configuration.node.name
-        context.events.record(.start, "\(name) has started, with Bramble \(Version.current).", level: .info)
+        context.events.record(.start, "\(name) has started, with Bramble \(Version.full).", level: .info)
         CardReportImporter.run(directory: context.data.dataPath, events: context.events)
     }
 

@@ -29,7 +29,7 @@ enum StatusBuilder {
             CoreStatus(
                 node: NodeStatus(
                     id: "\(node.session.node)", short: node.session.node.short, name: configuration.node.name,
-                    version: Version.current, uptimeSeconds: node.startedAt.elapsedSeconds(to: now),
+                    version: Version.full, uptimeSeconds: node.startedAt.elapsedSeconds(to: now),
                     signal: node.signal.statusName, isDraining: node.isDraining),
                 cluster: ClusterStatus(
                     keyFingerprint: node.keyFingerprint,
@@ -71,7 +71,7 @@ enum StatusBuilder {
         var report = StatusReport(
             CoreStatus(
                 node: NodeStatus(
-                    id: "", short: "", name: configuration.node.name, version: Version.current, uptimeSeconds: 0,
+                    id: "", short: "", name: configuration.node.name, version: Version.full, uptimeSeconds: 0,
                     signal: Signal.cannotServe.statusName, isDraining: false),
                 cluster: ClusterStatus(members: []), floating: [], site: SiteStatus(files: 0, bytes: 0),
                 health: HealthStatus(serving: false, reasons: problems), drops: DroppedDatagramStatus([:]),

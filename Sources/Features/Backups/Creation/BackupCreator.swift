@@ -68,7 +68,7 @@ final class BackupCreator: Sendable {
         let hold = ReleaseHold(planner.releases, in: store)
         defer { hold.release() }
         var index = BackupIndex(
-            time: UInt64(clamping: (WallClock.unixMilliseconds ?? 0) / 1000), program: Version.current, node: name)
+            time: UInt64(clamping: (WallClock.unixMilliseconds ?? 0) / 1000), program: Version.full, node: name)
         index.nodes = (node.members.map(\.info.name) + node.unseenPeers.map(\.name)).sorted()
         try planner.addSites(to: &index)
         let missingReleases = index.missing

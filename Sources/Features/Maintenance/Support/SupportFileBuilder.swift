@@ -49,7 +49,7 @@ struct SupportFileBuilder: Sendable {
 
     private func readme(_ missing: [NodeFailure]) -> String {
         """
-        The support file of a Bramble cluster, made by version \(Version.current) on \
+        The support file of a Bramble cluster, made by version \(Version.full) on \
         \(context.node.view.configuration.node.name).
 
         Each node that answered has a folder with its status, its settings and its latest log lines. Times in a log are

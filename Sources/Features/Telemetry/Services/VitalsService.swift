@@ -137,7 +137,7 @@ final class VitalsService: Sendable {
     private func localSample(readsMemory: Bool = true) -> VitalsSample {
         let (node, memory) = (context.node.view.node, readsMemory ? SystemMemory.read() : nil)
         return VitalsSample(
-            signal: node?.signal ?? .starting, isDark: context.telemetry.areLightsDark, version: Version.current,
+            signal: node?.signal ?? .starting, isDark: context.telemetry.areLightsDark, version: Version.full,
             uptimeSeconds: node?.startedAt.elapsedSeconds(to: MonotonicClock.now()) ?? 0,
             hardware: hardware.latest, memory: memory.map { .init(totalBytes: $0.total, freeBytes: $0.available) })
     }

@@ -16,7 +16,8 @@ struct CommandTests {
     @Test("--version names the program and its version")
     func version() throws {
         let result = try Command.run(["--version"])
-        #expect(result == Command.Result(status: 0, output: "bramble \(Version.current)\n", errors: ""))
+        #expect(result.status == 0 && result.errors.isEmpty)
+        #expect(result.output.wholeMatch(of: /bramble (.+)\+[0-9a-f]{7}\n/)?.1 == Version.current[...])
     }
 
     @Test(
