@@ -18,7 +18,7 @@ LAB       = $(AS_ROOT) env BRAMBLE="$(abspath $(or $(BRAMBLE),$(DEBUG)))" $(if $
 SOURCES  := Package.swift Sources Tests
 
 .PHONY: help setup setup-run setup-lab setup-tools setup-bench setup-cross setup-deb setup-image setup-dist setup-qemu setup-system setup-here build program release run smoke test test-all pictures reference unit scenarios simulate simulate-failover simulate-update fuzz \
-        lab conformance test-slow test-homes test-dashboard test-deploy test-update test-soak test-year test-mixed cross test-cross deb engines image image-base dist dist-github dist-publish test-dist card-test card-test-old system-test bench-web bench-profile bench-instructions bench-balance bench-publish bench-settings bench-alerts bench-mirror bench-images bench-databases bench-homes bench-dashboard bench-failover bench-failover-stress bench-membership lint format clean
+        lab conformance test-slow test-homes test-dashboard test-deploy test-update test-soak test-year test-mixed cross test-cross deb engines image image-base dist dist-github dist-publish test-dist card-test card-test-old system-test bench-web bench-profile bench-counts bench-instructions bench-balance bench-publish bench-settings bench-alerts bench-mirror bench-images bench-databases bench-homes bench-dashboard bench-failover bench-failover-stress bench-membership lint format clean
 
 help: ## list what can be made
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-22s %s\n", $$1, $$2}' Makefile
@@ -296,6 +296,9 @@ bench-web: setup-bench $(MEASURED) ## requests a second beside nginx, lighttpd, 
 
 bench-profile: setup-bench $(MEASURED) ## profiles of requests beside the peers, an idle node, a takeover and a publication (ONLY="web apps idle takeover publish")
 	@exec $(BENCH) -m bench.profile $(if $(ONLY),--only $(ONLY))
+
+bench-counts: setup-lab $(MEASURED) ## allocations, retains and instructions per request, a minute
+	@exec $(BENCH) -m bench.request_counts
 
 bench-instructions: setup-bench ## instructions per request of the build for a Pi, and its choice of cipher, by emulation
 	@$(MAKE) --no-print-directory cross ARCH=arm64

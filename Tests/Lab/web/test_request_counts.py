@@ -1,0 +1,29 @@
+"""A request's allocations and retains stay within limits. Lower a limit when a change has lowered its count."""
+
+import json
+import subprocess
+import sys
+
+import pytest
+from node import BRAMBLE
+
+# The counts of `make bench-counts`, and a few percent for what the node does meanwhile.
+LIMITS = {
+    "file": (1, 110),
+    "file, HTTPS": (3, 170),
+    "file, HTTP/2 from a browser": (5, 230),
+    "app": (7, 220),
+    "app, new connection": (84, 540),
+}
+
+
+@pytest.mark.skipif("/debug/" in BRAMBLE, reason="only the release build's counts mean something")
+def test_requests_stay_within_their_allocations_and_retains():
+    done = subprocess.run([sys.executable, "-m", "bench.request_counts", "--json"], capture_output=True, text=True)
+    assert done.returncode == 0, done.stderr
+    results = json.loads(done.stdout)
+    assert results.keys() == LIMITS.keys()
+    for load, (allocations, retains) in LIMITS.items():
+        assert 0 <= round(results[load]["allocations"]) <= allocations, results
+        # Without the program's symbols, nothing is counted.
+        assert 0 < results[load]["retains"] <= retains, results
