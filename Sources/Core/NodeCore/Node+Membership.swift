@@ -108,6 +108,7 @@ extension Node {
         info.runsJobs = true
         info.keepsPagesClosed = true
         info.readsClientState = true
+        info.readsAgreements = true
         info.isOnWiFi = isOnWiFi
         info.reportsMedium = true
         info.cannotFetchReleases = siteGossip.areReleaseSourcesUnreachable

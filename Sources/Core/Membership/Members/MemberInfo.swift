@@ -17,8 +17,8 @@ public struct MemberInfo: Sendable, Hashable {
     /// A hash of the member's password-protected paths and their users, equal on nodes with the same settings. Both 0
     /// and nil mean none. Any field added after it requires it to be present.
     public var protectedPathsHash: UInt32?
-    /// Bit 0 is `runsJobs`, bit 1 `readsClientState`, bit 2 `isOnWiFi`, bit 6 `reportsMedium`, bit 7
-    /// `keepsPagesClosed`. Nil in records from older versions.
+    /// Bit 0 is `runsJobs`, bit 1 `readsClientState`, bit 2 `isOnWiFi`, bit 3 `readsAgreements`, bit 6
+    /// `reportsMedium`, bit 7 `keepsPagesClosed`. Nil in records from older versions.
     var capabilities: UInt8?
     /// Fields from a newer version, forwarded unchanged.
     var unknownFields: [UInt8] = []
@@ -137,6 +137,12 @@ public struct MemberInfo: Sendable, Hashable {
     public var readsClientState: Bool {
         get { (capabilities ?? 0) & 2 != 0 }
         set { set(capability: 2, newValue) }
+    }
+
+    /// Whether the member takes one peer's word that all have the same records. Set it after `protectedPathsHash`.
+    public var readsAgreements: Bool {
+        get { (capabilities ?? 0) & 8 != 0 }
+        set { set(capability: 8, newValue) }
     }
 
     /// Whether the member would hold the floating addresses on a wireless interface. False for older versions, which

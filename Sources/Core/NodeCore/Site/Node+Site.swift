@@ -73,7 +73,7 @@ extension Node {
         if siteGossip.isStale {
             siteGossip.isStale = false
             let members = membershipView.presentMembers.filter(\.info.replicatesSite).map {
-                SiteMember($0.session, isAlive: $0.state == .alive)
+                SiteMember($0.session, isAlive: $0.state == .alive, readsAgreements: $0.info.readsAgreements)
             }
             let leader = routers.first.flatMap { $0.vrrp.state == .active ? session.node : $0.holder }
             perform(site.update(members: members, leader: leader, at: now), into: &actions)

@@ -8,9 +8,13 @@ public struct SiteMember: Hashable, Sendable {
     public let session: Session
     /// Whether the member responds. A suspect member is not waited for.
     public var isAlive: Bool
+    /// Whether the member's version lets a collector speak for all nodes' records.
+    public var readsAgreements: Bool
 
     /// Creates a member.
-    public init(_ session: Session, isAlive: Bool) { (self.session, self.isAlive) = (session, isAlive) }
+    public init(_ session: Session, isAlive: Bool, readsAgreements: Bool = true) {
+        (self.session, self.isAlive, self.readsAgreements) = (session, isAlive, readsAgreements)
+    }
 }
 
 /// This node's view of a peer's replica: its last status, acknowledgements and retransmission timers.
@@ -72,6 +76,7 @@ extension SiteReplication {
         guard next != peers || leader != self.leader else { return [] }
         (peers, self.leader) = (next, leader)
         replica.setPeers(members.map { ($0.session, $0.isAlive) })
+        relay.setPeers(members)
         return reconcile(at: now)
     }
 
@@ -95,8 +100,9 @@ extension SiteReplication {
             if sequence > peer.receivedSequence {
                 peer.receivedSequence = sequence
                 peer.updateStatus(status, at: now)
-                replica.receive(status.records, from: sender.node)
             }
+            // An agreement may have replaced the summary of a status that is now repeated.
+            if sequence == peer.receivedSequence { replica.receive(status.records, from: sender.node) }
             if wantsAck { peer.statusDueAt = now }
             peers[sender.node] = peer
         case .records(let batch):
@@ -144,16 +150,41 @@ extension SiteReplication {
                         storedReleases.contains($0)
                     }
                 ).prefix(ReplicaStatus.maxHostedPrefixes)),
-            hostedProblem: hostedProblem)
+            hostedProblem: hostedProblem, agreement: ownAgreement)
     }
 
-    /// Sends this node's status to all peers when it changes, and retransmits it until each has acknowledged it.
+    /// The members' hash, if this node is the collector and all live peers have its summary.
+    private var ownAgreement: UInt64? {
+        guard relay.collector == node else { return nil }
+        let summary = recordSummary
+        let isShared = peers.allSatisfy { !$1.member.isAlive || replica.summary(of: $0) == summary }
+        return isShared ? relay.membersHash : nil
+    }
+
+    /// Takes the peers' summaries from the collector's agreement, or falls back to asking each peer.
+    mutating func applyAgreement(at now: Instant) {
+        let status = relay.collector.flatMap { peers[$0]?.status }
+        let agreed = status.flatMap { $0.agreement == relay.membersHash && $0.records == recordSummary ? $0.records : nil }
+        if relay.update(hasAgreement: agreed != nil, at: now) {
+            statusSequence += 1
+            for node in peers.keys { peers[node]?.scheduleStatus(at: now) }
+        }
+        for (node, peer) in peers where relay.covers(peer.member) && peer.status != nil {
+            // Until there is an agreement, the peer's summary is outdated, and no reason to send all records.
+            if let agreed { replica.receive(agreed, from: node) } else { replica.resetBackoff(for: node) }
+        }
+    }
+
+    /// Sends this node's status when it changes, and retransmits it until it is acknowledged.
     mutating func sendStatus(at now: Instant, into actions: inout [Action]) {
         let current = localStatus
         if current != sentStatus || statusSequence == 0 {
+            let isRelayed = current.withoutDigests == sentStatus.withoutDigests
             sentStatus = current
             statusSequence += 1
-            for node in peers.keys { peers[node]?.scheduleStatus(at: now) }
+            for (node, peer) in peers where !isRelayed || !relay.covers(peer.member) {
+                peers[node]?.scheduleStatus(at: now)
+            }
         }
         let dueNodes = peers.compactMap { node, peer in peer.statusDueAt.flatMap { $0 <= now ? node : nil } }
         for node in dueNodes.sorted() {

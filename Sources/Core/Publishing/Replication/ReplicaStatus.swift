@@ -36,11 +36,21 @@ struct ReplicaStatus: Hashable, Sendable {
     /// Why the node has failed to fetch a hosted site's pending or current release. Only versions that can relay
     /// requests for a site send this.
     var hostedProblem: SiteProblem?
+    /// The hash of the members that all have the same `records`. Only the collector of a ``SummaryRelay`` sets it.
+    var agreement: UInt64?
 
     /// The maximum number of releases on the main site's list.
     static let maxPrefixes = ReleaseList.maxReleases + ReleaseList.maxUnnumbered
     /// The maximum number of hosted releases. With the rest of the status, they fit into one datagram.
     static let maxHostedPrefixes = HostedSites.maxSites * (HostedSites.maxReleases + 2)
+
+    /// The status without the parts that follow from the records' content.
+    var withoutDigests: ReplicaStatus {
+        var status = self
+        (status.records.digest, status.records.tombstoneHorizon) = (0, nil)
+        status.records.storage?.digest = 0
+        return status
+    }
 
     /// Whether the node has all files of a listed release.
     func hasOnDisk(_ release: ReleaseID) -> Bool {

@@ -15,6 +15,7 @@ extension SiteReplication {
     mutating func reconcile(at now: Instant) -> [Action] {
         var actions: [Action] = []
         reconcileAt = nil
+        applyAgreement(at: now)
         synchronizeRecords(at: now, into: &actions)
         completeRollouts(at: now, into: &actions)
         chooseTarget(at: now, into: &actions)

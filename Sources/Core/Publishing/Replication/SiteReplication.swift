@@ -62,6 +62,7 @@ public struct SiteReplication: Sendable {
     /// The status last sent to peers, whose sequence number is `statusSequence`.
     var sentStatus = ReplicaStatus()
     var statusSequence: UInt32 = 0
+    var relay: SummaryRelay
     /// The requested and completed writes of the persisted state.
     var stateWrites: StateWriteTracker
     /// The edition that the daemon is fetching.
@@ -135,7 +136,7 @@ public struct SiteReplication: Sendable {
     ///   - persisted: The bytes of the last `Action.persist`; nil if there never was one.
     ///   - active: The last active release according to the object store.
     public init(_ session: Session, keyFingerprints: [UInt64], persisted: [UInt8]?, active: ReleaseID?) {
-        node = session.node
+        (node, relay) = (session.node, SummaryRelay(session))
         stateWrites = StateWriteTracker(startingAt: UInt32(truncatingIfNeeded: session.salt) >> 1)
         replica = RecordReplica(node: node, keyFingerprint: keyFingerprints.first ?? 0)
         defer { refreshLists() }
@@ -237,6 +238,7 @@ public struct SiteReplication: Sendable {
         var next = reconcileAt
         func consider(_ instant: Instant?) { if let instant { next = min(next ?? instant, instant) } }
         consider(replica.nextDeadline)
+        consider(relay.deadline)
         for peer in peers.values { consider(peer.statusDueAt) }
         return next
     }

@@ -31,6 +31,8 @@ struct LinkConditions: Hashable, Sendable {
 /// Counts of what happened to frames and hosts. Tests use them to verify that an injected fault had an effect.
 struct FaultCounters: Hashable, Sendable {
     var sent = 0
+    /// The payload of the datagrams among them.
+    var sentBytes = 0
     var delivered = 0
     var lost = 0
     var duplicated = 0

@@ -94,6 +94,7 @@ extension SimulatedNetwork {
         }
         if capturedDatagrams.count == 256 { capturedDatagrams.removeFirst(64) }
         capturedDatagrams.append((bytes, id, target))
+        counters.sentBytes += bytes.count
         transmit(Frame(content: .datagram(bytes, from: address(of: id), forged: false), from: id, to: target))
     }
 
