@@ -1,4 +1,5 @@
 public import Glibc
+public import NIOCore
 
 /// The character classes of HTTP (RFC 9110 §5.6.2, RFC 5234) that requests are checked against.
 extension UInt8 {
@@ -112,5 +113,12 @@ extension Span<UInt8> {
             }
         }
         return String(decoding: encoded, as: UTF8.self)
+    }
+}
+
+extension ByteBuffer {
+    /// Appends a range of `bytes`.
+    @inlinable package mutating func write(_ range: Range<Int>, of bytes: Span<UInt8>) {
+        _ = bytes.extracting(range).withUnsafeBytes { writeBytes($0) }
     }
 }

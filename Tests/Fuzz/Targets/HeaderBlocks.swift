@@ -23,8 +23,9 @@ extension FuzzTarget {
             allocator: ByteBufferAllocator(), maxDynamicTableSize: 4096, maxHeaderListSize: 1 << 20)
         var input = ByteBuffer(bytes: bytes)
         while let length = input.readInteger(as: UInt8.self), var block = input.readSlice(length: Int(length)) {
-            guard let fields = try? decoder.decode(block) else { return }
-            try checkRoundTrip(fields)
+            guard let list = try? decoder.decode(block) else { return }
+            let fields = list.fields.map { (name: list.bytes[$0.name], value: list.bytes[$0.value]) }
+            for field in fields { try checkRoundTrip(Array(field.value)) }
             // The reference decoder replaces invalid UTF-8, which changes the entry sizes in its dynamic table.
             let texts = fields.compactMap { field in
                 String(validating: field.name, as: UTF8.self).flatMap { name in
@@ -38,13 +39,12 @@ extension FuzzTarget {
         }
     }
 
-    /// Checks that each field's value survives Huffman encoding and decoding.
-    private static func checkRoundTrip(_ fields: [HPACKField]) throws(Violation) {
-        for field in fields {
-            var encoded = ByteBuffer()
-            Huffman.encode(field.value, to: &encoded)
-            try require(encoded.readableBytes == Huffman.encodedSize(of: field.value), "another size of \(field.value)")
-            try require(encoded.withUnsafeReadableBytes(Huffman.decode) == field.value, "not the same: \(field.value)")
-        }
+    /// Checks that a value survives Huffman encoding and decoding.
+    private static func checkRoundTrip(_ value: [UInt8]) throws(Violation) {
+        var (encoded, decoded) = (ByteBuffer(), [UInt8]())
+        Huffman.encode(value, to: &encoded)
+        try require(encoded.readableBytes == Huffman.encodedSize(of: value), "another size of \(value)")
+        let isValid = Huffman.decode(encoded.readableBytesUInt8Span, to: &decoded)
+        try require(isValid && decoded == value, "not the same: \(value)")
     }
 }

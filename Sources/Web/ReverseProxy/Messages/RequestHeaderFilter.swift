@@ -106,13 +106,6 @@ struct RequestHeaderFilter {
 }
 
 extension ByteBuffer {
-    /// Appends a range of `bytes`.
-    mutating func write(_ range: Range<Int>, of bytes: Span<UInt8>) {
-        _ = bytes.withUnsafeBufferPointer {
-            writeBytes(UnsafeRawBufferPointer(rebasing: UnsafeRawBufferPointer($0)[range]))
-        }
-    }
-
     /// Appends a `Content-Length` header line.
     mutating func writeContentLength(_ length: UInt64) {
         writeStaticString("Content-Length: ")

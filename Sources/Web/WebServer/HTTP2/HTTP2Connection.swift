@@ -126,8 +126,10 @@ final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
         let sliceEnd = NIODeadline.now() + TimeSlice.maxDuration
         while context.channel.isWritable, phase != .closing {
             if session.output.capacity == 0 { session.output = loop.bufferPool.take() }
-            while !needsInput, session.output.readableBytes < Self.flushThreshold, .now() < sliceEnd {
-                if let event = session.nextEvent(&input) { handle(event) } else { needsInput = true }
+            while !needsInput, session.output.readableBytes < Self.flushThreshold, case let now = NIODeadline.now(),
+                now < sliceEnd
+            {
+                if let event = session.nextEvent(&input) { handle(event, at: now) } else { needsInput = true }
             }
             writeResponseBodies()
             updateReceiveWindow()
@@ -176,23 +178,23 @@ final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
         loop.bufferPool.recycle(&session.output)
     }
 
-    private func handle(_ event: HTTP2Session.Event) {
+    private func handle(_ event: HTTP2Session.Event, at now: NIODeadline) {
         switch event {
         case .request(let stream, let headers, let endStream):
-            lastProgress = .now()
+            lastProgress = now
             guard let http1Head = HTTP2RequestTranslator.translate(headers) else {
                 return reset(stream, .protocolError)
             }
-            respond(Request(stream: stream, http1Head: http1Head, endStream: endStream, arrival: lastProgress))
+            respond(Request(stream: stream, http1Head: http1Head, endStream: endStream, arrival: now))
             if loop.isClosing { startDraining() }
         case .content(let stream, let content, let isLast):
-            lastProgress = .now()
+            lastProgress = now
             receiveBody(content, isLast, stream)
         case .streamReset(let stream): discardStream(stream)
         case .sendWindowIncreased(let count):
             // Tiny window updates don't count as progress.
             windowCredit += count
-            if windowCredit >= WriteProgress.minBytes { (windowCredit, lastProgress) = (0, .now()) }
+            if windowCredit >= WriteProgress.minBytes { (windowCredit, lastProgress) = (0, now) }
         case .goAwayReceived: startDraining()
         }
     }
@@ -239,6 +241,8 @@ final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
 extension HTTP2Connection {
     /// Parses, routes and answers a request. `completedCheck` is set when it resumes after password verification.
     func respond(_ request: Request, _ completedCheck: CompletedPasswordCheck? = nil) {
+        // Through a local reference, the responder is borrowed instead of copied.
+        let loop = loop
         var parser = RequestParser(loop.settings.requestLimits)
         let http1Head = request.http1Head
         switch parser.parse(http1Head.readableBytesUInt8Span) {

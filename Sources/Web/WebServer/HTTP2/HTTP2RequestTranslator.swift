@@ -3,97 +3,112 @@ internal import NIOCore
 
 /// Translates HTTP/2 request headers to an HTTP/1.1 head, so that one parser interprets both protocols.
 struct HTTP2RequestTranslator {
-    private var (method, path, authority, scheme): ([UInt8]?, [UInt8]?, [UInt8]?, [UInt8]?)
+    private var (method, path, authority, scheme): (Range<Int>?, Range<Int>?, Range<Int>?, Range<Int>?)
     private var head = ByteBuffer()
-    private var cookies: [[UInt8]] = []
-    private var host: [UInt8]?
+    /// Adjacent lines that belong at the end of `head`. They are copied together.
+    private var pendingLines = 0..<0
+    private var cookies: [Range<Int>] = []
+    private var host: Range<Int>?
     /// Whether the request line is written. Pseudo-headers are not allowed after that.
     private var hasRequestLine = false
 
     /// Returns the HTTP/1.1 head; nil if the request is malformed (RFC 9113 §8.2, §8.3).
-    static func translate(_ headers: [HPACKField]) -> ByteBuffer? {
+    static func translate(_ headers: borrowing HPACKFieldList) -> ByteBuffer? {
         var translator = HTTP2RequestTranslator()
-        translator.head.reserveCapacity(512)
-        for field in headers {
-            guard translator.add(field) else { return nil }
+        let bytes = headers.bytes
+        translator.head.reserveCapacity(bytes.count)
+        for field in headers.fields {
+            guard translator.add(field, in: bytes.span) else { return nil }
         }
-        return translator.finish()
+        return translator.finish(bytes.span)
     }
 
     /// Adds a field to the head. Returns false if it makes the request malformed.
-    private mutating func add(_ field: HPACKField) -> Bool {
+    private mutating func add(_ field: HPACKFieldList.Field, in bytes: Span<UInt8>) -> Bool {
         let (name, value) = (field.name, field.value)
-        if name.first == UInt8(ascii: ":") {
-            guard !hasRequestLine, Self.isValidValue(value) else { return false }
-            switch name {
-            case ":method" where method == nil: method = value
-            case ":path" where path == nil: path = value
-            case ":authority" where authority == nil: authority = value
-            case ":scheme" where scheme == nil: scheme = value
+        if !name.isEmpty, bytes[name.lowerBound] == UInt8(ascii: ":") {
+            guard !hasRequestLine, Self.isValidValue(value, in: bytes) else { return false }
+            switch true {
+            case method == nil && bytes.matches(name, ":method"): method = value
+            case path == nil && bytes.matches(name, ":path"): path = value
+            case authority == nil && bytes.matches(name, ":authority"): authority = value
+            case scheme == nil && bytes.matches(name, ":scheme"): scheme = value
             default: return false
             }
             return true
         }
-        guard hasRequestLine || writeRequestLine(), Self.isValidField(field) else { return false }
-        switch name {
-        case "connection", "keep-alive", "proxy-connection", "transfer-encoding", "upgrade": return false
-        case "te" where !("trailers" ~= value.map(\.lowercased)): return false
+        guard hasRequestLine || writeRequestLine(bytes), Self.isValid(field, in: bytes),
+            !Self.isConnectionSpecific(field, in: bytes)
+        else { return false }
         // Clients may split the cookie header for better compression (§8.2.3).
-        case "cookie": cookies.append(value)
-        // `Host` must match `:authority` (§8.3.1).
-        case "host" where host != nil: return value.map(\.lowercased) == host?.map(\.lowercased)
-        case "host":
-            host = value
-            writeHeader(name, value)
-        default: writeHeader(name, value)
+        if bytes.matches(name, "cookie") {
+            cookies.append(value)
+            return true
         }
+        if bytes.matches(name, "host") {
+            // It must match `:authority` (§8.3.1).
+            if let host {
+                return host.count == value.count
+                    && zip(host, value).allSatisfy { bytes[$0].lowercased == bytes[$1].lowercased }
+            }
+            host = value
+        }
+        if pendingLines.upperBound != field.line.lowerBound {
+            writePendingLines(bytes)
+            pendingLines = field.line
+        }
+        pendingLines = pendingLines.lowerBound..<field.line.upperBound
         return true
     }
 
-    private mutating func writeHeader(_ name: some Sequence<UInt8>, _ value: [UInt8]) {
-        head.writeBytes(name)
-        head.writeStaticString(": ")
-        head.writeBytes(value)
-        head.writeStaticString("\r\n")
+    private mutating func writePendingLines(_ bytes: Span<UInt8>) {
+        if !pendingLines.isEmpty { head.write(pendingLines, of: bytes) }
     }
 
     /// Writes the request line and `Host`. Returns false if a pseudo-header is missing or invalid.
-    private mutating func writeRequestLine() -> Bool {
+    private mutating func writeRequestLine(_ bytes: Span<UInt8>) -> Bool {
         hasRequestLine = true
         guard let method, let path, scheme != nil, !path.isEmpty, !method.isEmpty,
-            method.allSatisfy(\.isTokenCharacter), !path.contains(UInt8(ascii: " "))
+            method.allSatisfy({ bytes[$0].isTokenCharacter }), bytes.firstIndex(of: UInt8(ascii: " "), in: path) == nil
         else { return false }
-        head.writeBytes(method)
-        head.writeStaticString(" ")
-        head.writeBytes(path)
-        head.writeStaticString(" HTTP/1.1\r\n")
-        if let authority {
-            writeHeader("host".utf8, authority)
-            host = authority
-        }
+        head.write(method, of: bytes)
+        // With the space before it.
+        head.write(path.lowerBound - 1..<path.upperBound, of: bytes)
+        head.writeStaticString(authority == nil ? " HTTP/1.1\r\n" : " HTTP/1.1\r\nhost: ")
+        if let authority { pendingLines = authority.lowerBound..<authority.upperBound + 2 }
+        host = authority
         return true
     }
 
-    private mutating func finish() -> ByteBuffer? {
-        guard hasRequestLine || writeRequestLine() else { return nil }
-        if host == nil { writeHeader("host".utf8, []) }
-        if !cookies.isEmpty { writeHeader("cookie".utf8, Array(cookies.joined(separator: "; ".utf8))) }
-        head.writeStaticString("\r\n")
+    private mutating func finish(_ bytes: Span<UInt8>) -> ByteBuffer? {
+        guard hasRequestLine || writeRequestLine(bytes) else { return nil }
+        writePendingLines(bytes)
+        if host == nil { head.writeStaticString("host: \r\n") }
+        for (index, cookie) in cookies.enumerated() {
+            head.writeStaticString(index == 0 ? "cookie: " : "; ")
+            head.write(cookie, of: bytes)
+        }
+        head.writeStaticString(cookies.isEmpty ? "\r\n" : "\r\n\r\n")
         return head
     }
 
+    /// Whether a field is one of HTTP/1's that HTTP/2 forbids (§8.2.2).
+    private static func isConnectionSpecific(_ field: HPACKFieldList.Field, in bytes: Span<UInt8>) -> Bool {
+        let name = field.name
+        return bytes.matches(name, "connection") || bytes.matches(name, "keep-alive")
+            || bytes.matches(name, "proxy-connection") || bytes.matches(name, "transfer-encoding")
+            || bytes.matches(name, "upgrade")
+            || bytes.matches(name, "te") && !bytes.matchesIgnoringCase(field.value, "trailers")
+    }
+
     /// Whether a field is valid in HTTP/2, which forbids uppercase names (§8.2.1).
-    static func isValidField(_ field: HPACKField) -> Bool {
-        !field.name.isEmpty && field.name.allSatisfy { $0.isTokenCharacter && $0.lowercased == $0 }
-            && isValidValue(field.value)
+    static func isValid(_ field: HPACKFieldList.Field, in bytes: Span<UInt8>) -> Bool {
+        !field.name.isEmpty && field.name.allSatisfy { bytes[$0].isTokenCharacter && bytes[$0].lowercased == bytes[$0] }
+            && isValidValue(field.value, in: bytes)
     }
 
     /// A value must have no control characters and no leading or trailing whitespace.
-    private static func isValidValue(_ value: [UInt8]) -> Bool {
-        guard let first = value.first, let last = value.last else { return true }
-        return !first.isBlank && !last.isBlank && !value.contains(where: \.isControl)
+    private static func isValidValue(_ value: Range<Int>, in bytes: Span<UInt8>) -> Bool {
+        bytes.trimmed(value) == value && !value.contains { bytes[$0].isControl }
     }
 }
-
-/// Lets a `switch` compare bytes with a literal.
-private func ~= (text: StaticString, bytes: [UInt8]) -> Bool { bytes.span.matches(bytes.indices, text) }

@@ -58,11 +58,11 @@ extension HTTP2Session {
 
     /// Validates and discards trailers, which end the request (§8.1).
     private mutating func receiveTrailers(
-        _ headers: [HPACKField], isLast: Bool, at index: Int
+        _ headers: HPACKFieldList, isLast: Bool, at index: Int
     ) throws(HTTP2Error) -> Event? {
         let stream = streams[index]
         guard !stream.isRequestComplete else { throw .stream(stream.id, .streamClosed) }
-        let isValid = headers.allSatisfy(HTTP2RequestTranslator.isValidField)
+        let isValid = headers.fields.allSatisfy { HTTP2RequestTranslator.isValid($0, in: headers.bytes.span) }
         guard isLast, isValid, !stream.violatesContentLength(stream.receivedBytes, isComplete: true) else {
             throw .stream(stream.id, .protocolError)
         }

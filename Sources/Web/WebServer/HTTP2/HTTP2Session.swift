@@ -7,7 +7,7 @@ internal import NIOCore
 struct HTTP2Session {
     enum Event {
         /// A request's headers have arrived. `endStream` is the END_STREAM flag: no body follows.
-        case request(HTTP2StreamID, [HPACKField], endStream: Bool)
+        case request(HTTP2StreamID, HPACKFieldList, endStream: Bool)
         /// A part of a request's body. ``HTTP2ReceiveBudget`` decides when the client may send more.
         case content(HTTP2StreamID, ByteBuffer, isLast: Bool)
         /// The stream was reset, by the client or because of a stream error.

@@ -9,8 +9,8 @@ struct HPACKTests {
         (try? ByteBuffer(plainHexEncodedBytes: hex)) ?? ByteBuffer()
     }
 
-    private static func lines(_ fields: [HPACKField]) -> [String] {
-        fields.map { String(decoding: $0.name + ": ".utf8 + $0.value, as: UTF8.self) }
+    private static func lines(_ list: HPACKFieldList) -> [String] {
+        list.fields.map { String(decoding: list.bytes[$0.name] + ": ".utf8 + list.bytes[$0.value], as: UTF8.self) }
     }
 
     @Test("the requests of RFC 7541 C.4 are decoded, with the table and Huffman's code")
@@ -31,13 +31,25 @@ struct HPACKTests {
         let values = [Array(UInt8(0x20)...0xFF), Array(repeating: UInt8(ascii: "a"), count: 300) + [0xF6], []]
         for value in values {
             var decoder = HPACKDecoder(maxListSize: 1000)
-            let fields = try decoder.decode(
+            let list = try decoder.decode(
                 HPACKResponseEncoder.encode(200, ByteBuffer(bytes: "Set-Cookie: ".utf8 + value + [13, 10])))
-            #expect(fields.last == HPACKField(name: Array("set-cookie".utf8), value: value))
+            #expect(
+                list.fields.last.map { Array(list.bytes[$0.line]) } == Array("set-cookie: ".utf8) + value + [13, 10])
         }
         var encoded = ByteBuffer()
         Huffman.encode(0...255, to: &encoded)
-        #expect(encoded.withUnsafeReadableBytes(Huffman.decode) == Array(0...255))
+        var decoded: [UInt8] = []
+        let isValid = Huffman.decode(encoded.readableBytesUInt8Span, to: &decoded)
+        #expect(isValid && decoded == Array(0...255))
+    }
+
+    @Test("the table evicts its oldest entries, and the rest keep their indexes")
+    func eviction() throws {
+        var decoder = HPACKDecoder(maxListSize: 1000)
+        // A table of 70 bytes, and three entries of 34, 35 and 35.
+        _ = try decoder.decode(Self.block("3f27" + "4001610131" + "400162023232" + "400163023333"))
+        #expect(Self.lines(try decoder.decode(Self.block("bebf"))) == ["c: 33", "b: 22"])
+        #expect(throws: HTTP2Error.self) { try decoder.decode(Self.block("c0")) }
     }
 
     @Test(

@@ -10,88 +10,90 @@ struct HPACKDecoder {
     /// The limit on a decoded header list's size.
     private let maxListSize: Int
     /// The dynamic table, the newest entry last.
-    private var table: [HPACKField] = []
-    /// The size of `table` in bytes: each entry's name and value, plus 32 per entry (§4.1).
-    private var tableSize = 0
-    /// The limit on `tableSize` in bytes, as set by the peer's last dynamic table size update (§6.3).
+    private var table = HPACKFieldList()
+    /// The limit on the table's size, as set by the peer's last dynamic table size update (§6.3).
     private var tableCapacity = maxTableSize
 
     init(maxListSize: Int) { self.maxListSize = maxListSize }
 
     /// Decodes a complete header block. An error is fatal to the connection, because the dynamic tables are out of
     /// sync.
-    mutating func decode(_ block: ByteBuffer) throws(HTTP2Error) -> [HPACKField] {
-        var (block, fields, listSize) = (block, [HPACKField](), 0)
-        fields.reserveCapacity(16)
-        while let first = block.readInteger(as: UInt8.self) {
-            let field: HPACKField
-            switch first {
-            case 0x80...: field = try entry(at: Self.decodeInteger(first, prefixBits: 7, &block))
+    mutating func decode(_ block: ByteBuffer) throws(HTTP2Error) -> HPACKFieldList {
+        let input = block.readableBytesUInt8Span
+        var (list, position) = (HPACKFieldList(), 0)
+        list.reserveCapacity()
+        while position < input.count {
+            switch input[position] {
+            case 0x80...:
+                let entry = try locate(Self.decodeInteger(prefixBits: 7, input, &position))
+                entry.isStatic ? list.append(entry.index, of: .staticTable) : list.append(entry.index, of: table)
             case 0x40...:
-                field = try decodeLiteral(nameIndex: Self.decodeInteger(first, prefixBits: 6, &block), &block)
-                table.append(field)
-                tableSize += field.size
-                evict()
+                try decodeLiteral(prefixBits: 6, input, &position, to: &list)
+                table.append(list.fields.count - 1, of: list)
+                table.evict(toFit: tableCapacity)
             case 0x20...:
                 // Size updates come before all fields (§4.2).
-                tableCapacity = try Self.decodeInteger(first, prefixBits: 5, &block)
-                guard fields.isEmpty, tableCapacity <= Self.maxTableSize else { throw .connection(.compressionError) }
-                evict()
-                continue
-            default: field = try decodeLiteral(nameIndex: Self.decodeInteger(first, prefixBits: 4, &block), &block)
+                tableCapacity = try Self.decodeInteger(prefixBits: 5, input, &position)
+                guard list.fields.isEmpty, tableCapacity <= Self.maxTableSize else {
+                    throw .connection(.compressionError)
+                }
+                table.evict(toFit: tableCapacity)
+            default: try decodeLiteral(prefixBits: 4, input, &position, to: &list)
             }
-            listSize += field.size
-            guard listSize <= maxListSize else { throw .connection(.enhanceYourCalm) }
-            fields.append(field)
+            guard list.size <= maxListSize else { throw .connection(.enhanceYourCalm) }
         }
-        return fields
+        return list
     }
 
-    /// The field at a one-based index: the static table comes first, then the dynamic one, newest first (§2.3.3).
-    private func entry(at index: Int) throws(HTTP2Error) -> HPACKField {
-        let staticTable = HPACKField.staticTable
-        guard (1...staticTable.count + table.count).contains(index) else { throw .connection(.compressionError) }
-        return index <= staticTable.count ? staticTable[index - 1] : table[table.count - (index - staticTable.count)]
+    /// Resolves a one-based index: the static table comes first, then the dynamic one, newest first (§2.3.3).
+    private func locate(_ index: Int) throws(HTTP2Error) -> (isStatic: Bool, index: Int) {
+        let staticCount = HPACKFieldList.staticTable.fields.count
+        guard (1...staticCount + table.fields.count).contains(index) else { throw .connection(.compressionError) }
+        return index <= staticCount ? (true, index - 1) : (false, table.fields.count - (index - staticCount))
     }
 
-    private func decodeLiteral(nameIndex: Int, _ block: inout ByteBuffer) throws(HTTP2Error) -> HPACKField {
-        let name = nameIndex == 0 ? try Self.decodeString(&block) : try entry(at: nameIndex).name
-        return HPACKField(name: name, value: try Self.decodeString(&block))
-    }
-
-    /// Drops the oldest entries until the dynamic table fits its capacity (§4.4).
-    private mutating func evict() {
-        var count = 0
-        while tableSize > tableCapacity {
-            tableSize -= table[count].size
-            count += 1
+    private func decodeLiteral(
+        prefixBits: Int, _ input: Span<UInt8>, _ position: inout Int, to list: inout HPACKFieldList
+    ) throws(HTTP2Error) {
+        let nameIndex = try Self.decodeInteger(prefixBits: prefixBits, input, &position)
+        try list.append { bytes throws(HTTP2Error) in
+            guard nameIndex != 0 else { return try Self.decodeString(input, &position, to: &bytes) }
+            let entry = try locate(nameIndex)
+            let source = entry.isStatic ? .staticTable : table
+            source.copy(source.fields[entry.index].name, to: &bytes)
+        } value: { bytes throws(HTTP2Error) in
+            try Self.decodeString(input, &position, to: &bytes)
         }
-        table.removeFirst(count)
     }
 
-    /// Decodes an integer that starts in the lowest `prefixBits` of `first` (§5.1).
-    private static func decodeInteger(_ first: UInt8, prefixBits: Int, _ block: inout ByteBuffer) throws(HTTP2Error)
+    /// Decodes an integer that starts in the lowest `prefixBits` of the byte at `position` (§5.1).
+    private static func decodeInteger(prefixBits: Int, _ input: Span<UInt8>, _ position: inout Int) throws(HTTP2Error)
         -> Int
     {
         let mask = 1 << prefixBits - 1
-        var value = Int(first) & mask
+        var value = Int(input[position]) & mask
+        position += 1
         guard value == mask else { return value }
-        for shift in stride(from: 0, through: 28, by: 7) {
-            guard let byte = block.readInteger(as: UInt8.self) else { break }
+        for shift in stride(from: 0, through: 28, by: 7) where position < input.count {
+            let byte = input[position]
+            position += 1
             value += Int(byte & 0x7F) << shift
             if byte < 0x80 { return value }
         }
         throw .connection(.compressionError)
     }
 
-    /// Decodes a string literal (§5.2).
-    private static func decodeString(_ block: inout ByteBuffer) throws(HTTP2Error) -> [UInt8] {
-        guard let first = block.readInteger(as: UInt8.self) else { throw .connection(.compressionError) }
-        let length = try decodeInteger(first, prefixBits: 7, &block)
-        let bytes = block.readSlice(length: length)?.withUnsafeReadableBytes {
-            first < 0x80 ? Array($0) : Huffman.decode($0)
-        }
-        guard let bytes else { throw .connection(.compressionError) }
-        return bytes
+    /// Decodes a string literal (§5.2), and appends it to `output`.
+    private static func decodeString(_ input: Span<UInt8>, _ position: inout Int, to output: inout [UInt8])
+        throws(HTTP2Error)
+    {
+        guard position < input.count else { throw .connection(.compressionError) }
+        let isHuffman = input[position] >= 0x80
+        let length = try decodeInteger(prefixBits: 7, input, &position)
+        guard length <= input.count - position else { throw .connection(.compressionError) }
+        let string = input.extracting(position..<position + length)
+        position += length
+        guard isHuffman else { return string.withUnsafeBufferPointer { output.append(contentsOf: $0) } }
+        guard Huffman.decode(string, to: &output) else { throw .connection(.compressionError) }
     }
 }

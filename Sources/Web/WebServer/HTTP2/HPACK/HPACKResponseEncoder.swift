@@ -5,8 +5,11 @@ internal import Synchronization
 /// Encodes response headers without the dynamic table, so that the same bytes can be sent to every client.
 enum HPACKResponseEncoder {
     /// The first index of each name in the static table.
-    private static let nameIndexes: [[UInt8]: Int] = Dictionary(
-        HPACKField.staticTable.enumerated().map { ($1.name, $0 + 1) }, uniquingKeysWith: min)
+    private static let nameIndexes: [[UInt8]: Int] = {
+        let table = HPACKFieldList.staticTable
+        return Dictionary(
+            table.fields.enumerated().map { (Array(table.bytes[$1.name]), $0 + 1) }, uniquingKeysWith: min)
+    }()
 
     /// Encodes header fields, whose names must be lowercase.
     static func encode(_ fields: [(name: String, value: String)]) -> ByteBuffer {

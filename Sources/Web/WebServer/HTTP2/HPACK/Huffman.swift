@@ -54,11 +54,10 @@ enum Huffman {
         return nil
     }
 
-    /// Decodes a string; nil if it contains EOS, or its padding is longer than seven bits or not all ones.
-    static func decode(_ input: UnsafeRawBufferPointer) -> [UInt8]? {
+    /// Appends a decoded string to `output`. Returns false if it contains EOS, or its padding is longer than seven bits or
+    /// not all ones.
+    static func decode(_ input: Span<UInt8>, to output: inout [UInt8]) -> Bool {
         let shortCodes = shortCodes
-        var output: [UInt8] = []
-        output.reserveCapacity(input.count * 8 / 5)
         // `count` unread bits, aligned to the highest bit.
         var (bits, count, position): (UInt64, Int, Int) = (0, 0, 0)
         while true {
@@ -66,11 +65,11 @@ enum Huffman {
                 bits |= UInt64(input[position]) << (56 - count)
                 (count, position) = (count + 8, position + 1)
             }
-            if count < 8, bits == ~(UInt64.max >> count) { return output }
+            if count < 8, bits == ~(UInt64.max >> count) { return true }
             let short = shortCodes[Int(bits >> 56)]
             guard let (symbol, length) = short.length > 0 ? short : decodeSymbol(UInt32(bits >> 32)), length <= count,
                 let byte = UInt8(exactly: symbol)
-            else { return nil }
+            else { return false }
             output.append(byte)
             (bits, count) = (bits << length, count - length)
         }
