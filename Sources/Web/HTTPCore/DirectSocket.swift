@@ -13,8 +13,11 @@ package struct DirectSocket {
 
     /// Nil if the channel isn't a socket.
     package init?(_ channel: any Channel) {
-        let pipeline = channel.pipeline.syncOperations
-        guard let descriptor = try? pipeline.withUnsafeTransportIfAvailable(of: NIOBSDSocket.Handle.self, { $0 }) else {
+        // `withUnsafeTransportIfAvailable` casts to a parameterized protocol, which the runtime resolves anew each time.
+        func descriptor(of core: some NIOTransportAccessibleChannelCore) -> CInt? {
+            try? core.withUnsafeTransport { $0 as? CInt }
+        }
+        guard let core = channel as? any NIOTransportAccessibleChannelCore, let descriptor = descriptor(of: core) else {
             return nil
         }
         (self.channel, self.descriptor) = (channel, descriptor)
@@ -51,6 +54,11 @@ package struct DirectSocket {
         }
         return max(0, count)
     }
+
+    /// Shuts down the sending side. Output that the kernel holds back goes out in one packet with the FIN.
+    ///
+    /// Closing would do that too, but discards the output if there is unread input.
+    package func shutDown() { _ = shutdown(descriptor, Int32(SHUT_WR)) }
 
     /// Sends as much as possible of `head` and then a range of a file, which the kernel doesn't copy. Returns the number of
     /// bytes.

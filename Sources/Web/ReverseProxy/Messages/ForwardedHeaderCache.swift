@@ -72,23 +72,29 @@ package struct ForwardedHeaderCache {
         let publicHost = (isTrusted ? client.forwardedHost : nil) ?? host
         let earlierElements =
             (chain == nil ? trustedValue("forwarded") : nil) ?? originalAddress.map { "for=" + quoted($0) }
-        let elements: String = (earlierElements.map { $0 + ", " } ?? "") + "for=" + quoted(address)
-        let forwarded = addingHostAndScheme(elements, host: publicHost, scheme: scheme)
         let forwardedPort = isTrusted ? client.forwardedPort ?? Self.port(of: publicHost) ?? defaultPort : nil
         var text = ByteBuffer()
-        let fields: [(String, String)] = [
-            ("X-Forwarded-For", ((chain ?? originalAddress).map { $0 + ", " } ?? "") + address),
-            ("X-Real-IP", client.forwardedAddress?.description ?? address), ("X-Forwarded-Proto", scheme),
-            ("X-Forwarded-Host", publicHost),
-            ("X-Forwarded-Port", forwardedPort ?? port.map(String.init) ?? defaultPort),
-            ("Forwarded", forwarded),
-        ]
-        for (name, value) in fields {
-            text.writeString(name)
-            text.writeStaticString(": ")
+        text.reserveCapacity(256)
+        func write(_ prefix: StaticString, _ value: String) {
+            text.writeStaticString(prefix)
             text.writeString(value)
-            text.writeStaticString("\r\n")
         }
+        write("X-Forwarded-For: ", (chain ?? originalAddress).map { $0 + ", " + address } ?? address)
+        write("\r\nX-Real-IP: ", client.forwardedAddress?.description ?? address)
+        write("\r\nX-Forwarded-Proto: ", scheme)
+        write("\r\nX-Forwarded-Host: ", publicHost)
+        write("\r\nX-Forwarded-Port: ", forwardedPort ?? port.map(String.init) ?? defaultPort)
+        if let earlier = earlierElements.map({ addingHostAndScheme($0, host: publicHost, scheme: scheme) }),
+            !earlier.isEmpty
+        {
+            write("\r\nForwarded: ", earlier)
+            write(", for=", quoted(address))
+        } else {
+            write("\r\nForwarded: for=", quoted(address))
+        }
+        write(";host=\"", sanitized(publicHost))
+        write("\";proto=", scheme)
+        text.writeStaticString("\r\n")
         return text
     }
 
@@ -105,7 +111,8 @@ package struct ForwardedHeaderCache {
 
     /// Removes the characters that would break a quoted string.
     private static func sanitized(_ host: String) -> String {
-        String(decoding: host.utf8.filter { $0 != UInt8(ascii: "\"") && $0 != UInt8(ascii: "\\") }, as: UTF8.self)
+        func isSafe(_ byte: UInt8) -> Bool { byte != UInt8(ascii: "\"") && byte != UInt8(ascii: "\\") }
+        return host.utf8.allSatisfy(isSafe) ? host : String(decoding: host.utf8.filter(isSafe), as: UTF8.self)
     }
 
     /// The port in `host:port`; nil if there is none.
@@ -114,5 +121,7 @@ package struct ForwardedHeaderCache {
     }
 
     /// Formats an address for `for=`. An IPv6 address needs brackets and quotes (RFC 7239 §6).
-    private static func quoted(_ address: String) -> String { address.contains(":") ? "\"[\(address)]\"" : address }
+    private static func quoted(_ address: String) -> String {
+        address.utf8.contains(UInt8(ascii: ":")) ? "\"[\(address)]\"" : address
+    }
 }

@@ -12,9 +12,8 @@ extension ClientInfo {
     package init(_ channel: any Channel, connector: ConnectorTrust? = nil) {
         let address = Self.unmappedAddress(channel.remoteAddress)
         let localAddress = Self.unmappedAddress(channel.localAddress)
-        let ownAddresses = [.v4(0x7F00_0001), .v6(0, 1), localAddress]
-        self.init(
-            address: address, connectedTo: localAddress, isThisNode: address != nil && ownAddresses.contains(address))
+        let isOwn = address.map { $0 == .v4(0x7F00_0001) || $0 == .v6(0, 1) || $0 == localAddress } ?? false
+        self.init(address: address, connectedTo: localAddress, isThisNode: isOwn)
         if connector != nil { (self.connector, cameThroughProxy, isThisNode) = (connector, true, false) }
     }
 

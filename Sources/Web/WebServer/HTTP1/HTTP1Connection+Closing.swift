@@ -112,7 +112,7 @@ extension HTTP1Connection {
         guard isOpen else { return }
         phase = .closing
         input = ByteBuffer()
-        output.finish(context).assumeIsolated().whenComplete { _ in
+        output.finish(context, willClose: !lingers && !loop.isClosing).assumeIsolated().whenComplete { _ in
             guard case .closing = self.phase else { return }
             // During a drain or shutdown, the request stays in flight until the client has acknowledged every byte.
             let isAcknowledged = !self.loop.isClosing || !SocketQueues.hasUnacknowledgedOutput(context.channel)

@@ -201,11 +201,13 @@ final class ResponseWriter: BatchFlushable {
     }
 
     /// Sends as much of the pending output as the socket takes at once. Returns whether that was all of it.
-    private func sendPendingDirectly() -> Bool {
+    /// With `isLast`, the sending side is then shut down.
+    private func sendPendingDirectly(isLast: Bool = false) -> Bool {
         guard socket != nil, !needsChannelFlush, !isSendingFile, var bytes = buffer.take() else { return false }
-        let count = socket?.send(bytes, body?.bytes) ?? 0
+        let count = socket?.send(bytes, body?.bytes, hasMore: isLast) ?? 0
         bytesWritten += UInt64(count)
         guard count < bytes.readableBytes + (body?.bytes.readableBytes ?? 0) else {
+            if isLast, count > 0 { socket?.shutDown() }
             pool.recycle(consume bytes)
             body = nil
             return true
@@ -236,10 +238,11 @@ final class ResponseWriter: BatchFlushable {
     func flushBatched() { if let context = batchedContext.take() { flush(context) } }
 
     /// Flushes the remaining output. The future completes when the kernel has accepted the last byte.
-    func finish(_ context: ChannelHandlerContext) -> EventLoopFuture<Void> {
+    /// - Parameter willClose: Whether the caller closes the channel then, so that the FIN can go with the last byte.
+    func finish(_ context: ChannelHandlerContext, willClose: Bool) -> EventLoopFuture<Void> {
         // A streamed body has only one chunk in the channel at a time.
         if let streamEnd { return streamEnd }
-        if sendPendingDirectly() { return context.eventLoop.makeSucceededVoidFuture() }
+        if sendPendingDirectly(isLast: willClose) { return context.eventLoop.makeSucceededVoidFuture() }
         let promise = context.eventLoop.makePromise(of: Void.self)
         if body != nil { mergeBody(context) }
         write(buffer.take() ?? ByteBuffer(), to: context, promise: promise)

@@ -105,8 +105,15 @@ extension IPAddress {
     init?(_ socketAddress: NIOCore.SocketAddress) {
         // struct sockaddr_in and struct sockaddr_in6 (ip(7), ipv6(7)).
         switch socketAddress {
-        case .v4(let address): self.init(bytes: withUnsafeBytes(of: address.address) { Array($0[4..<8]) })
-        case .v6(let address): self.init(bytes: withUnsafeBytes(of: address.address) { Array($0[8..<24]) })
+        case .v4(let v4):
+            self = withUnsafeBytes(of: v4.address) {
+                .v4(UInt32(bigEndian: $0.loadUnaligned(fromByteOffset: 4, as: UInt32.self)))
+            }
+        case .v6(let v6):
+            let (high, low) = withUnsafeBytes(of: v6.address) {
+                $0.loadUnaligned(fromByteOffset: 8, as: (UInt64, UInt64).self)
+            }
+            self = .v6(UInt64(bigEndian: high), UInt64(bigEndian: low))
         case .unixDomainSocket: return nil
         }
     }
