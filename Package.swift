@@ -14,6 +14,9 @@ let standard: [SwiftSetting] = [
 /// Away from the serving hot path and the node thread's logic, a release is optimized for size.
 let small = standard + [.unsafeFlags(["-Osize"], .when(configuration: .release))]
 
+/// On the serving hot path, only debug builds check exclusive access at run time.
+let serving = standard + [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]
+
 /// Optimized in debug builds too, with all checks: the simulator runs this code for hours of virtual time.
 let simulated = standard + [.unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug))]
 
@@ -201,13 +204,13 @@ let layers: [Target] = [
             "ReverseProxy", "HTTPCore", "Releases", "SiteRules", "Wire", "CCrypt", nioCore, nioPosix, nioTLS, nioSSL,
             crypto, lifecycle, logging,
         ], path: "Sources/Web/WebServer",
-        swiftSettings: standard),
+        swiftSettings: serving),
     .target(
         name: "ReverseProxy",
         dependencies: ["HTTPCore", "Exchange", "SiteRules", "Balancing", "Wire", nioCore, nioPosix, nioTLS, nioSSL],
         path: "Sources/Web/ReverseProxy",
-        swiftSettings: standard),
-    .target(name: "HTTPCore", dependencies: ["Wire", nioCore], path: "Sources/Web/HTTPCore", swiftSettings: standard),
+        swiftSettings: serving),
+    .target(name: "HTTPCore", dependencies: ["Wire", nioCore], path: "Sources/Web/HTTPCore", swiftSettings: serving),
     .target(
         name: "Certificates", dependencies: ["Wire", crypto, x509],
         path: "Sources/Platform/Certificates", swiftSettings: small),
