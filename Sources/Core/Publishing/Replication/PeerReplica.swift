@@ -164,7 +164,9 @@ extension SiteReplication {
     /// Takes the peers' summaries from the collector's agreement, or falls back to asking each peer.
     mutating func applyAgreement(at now: Instant) {
         let status = relay.collector.flatMap { peers[$0]?.status }
-        let agreed = status.flatMap { $0.agreement == relay.membersHash && $0.records == recordSummary ? $0.records : nil }
+        let agreed = status.flatMap {
+            $0.agreement == relay.membersHash && $0.records == recordSummary ? $0.records : nil
+        }
         if relay.update(hasAgreement: agreed != nil, at: now) {
             statusSequence += 1
             for node in peers.keys { peers[node]?.scheduleStatus(at: now) }
