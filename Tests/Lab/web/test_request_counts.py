@@ -9,11 +9,11 @@ from node import BRAMBLE
 
 # The counts of `make bench-counts`, and a few percent for what the node does meanwhile.
 LIMITS = {
-    "file": (1, 110),
-    "file, HTTPS": (3, 170),
-    "file, HTTP/2 from a browser": (5, 230),
-    "app": (7, 220),
-    "app, new connection": (84, 540),
+    "file": (1, 106),
+    "file, HTTPS": (3, 172),
+    "file, HTTP/2 from a browser": (6, 165),
+    "app": (7, 222),
+    "app, new connection": (66, 495),
 }
 
 
