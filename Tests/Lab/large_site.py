@@ -15,7 +15,7 @@ def make_pages(folder: str, pages: int) -> None:
 
 
 def memory(pid: int) -> tuple[float, float]:
-    """What the process has in memory now, and the most that it ever had, in MB (VmRSS and VmHWM)."""
+    """The process's data now, and the most memory that it ever had with its code, in MB (RssAnon and VmHWM)."""
     with open(f"/proc/{pid}/status", encoding="ascii") as status:
-        sizes = {line.split(":")[0]: line.split()[1] for line in status if line.startswith("Vm")}
-    return int(sizes["VmRSS"]) * 1024 / MEGABYTE, int(sizes["VmHWM"]) * 1024 / MEGABYTE
+        sizes = {line.split(":")[0]: line.split()[1] for line in status if line.startswith(("Vm", "Rss"))}
+    return int(sizes["RssAnon"]) * 1024 / MEGABYTE, int(sizes["VmHWM"]) * 1024 / MEGABYTE

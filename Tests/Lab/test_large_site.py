@@ -6,31 +6,31 @@ from bounds import ends_within
 from large_site import make_pages, memory
 
 
-def serve_again_and_again(lab, pages: int, reloads: int) -> tuple[list[float], float]:
-    """Serves a site of so many pages, changes one page at each reload, and answers the memory after each, and the most."""
+def serve_again_and_again(lab, pages: int, reloads: int) -> tuple[list[float], list[float]]:
+    """Serves a site of so many pages, and changes one page at each reload. Answers the data's size and the peak after each."""
     node = lab.nodes[0]
     make_pages(node.site_path, pages)
     node.start()
     lab.wait_until(lambda: node.status().report["site"]["files"] >= pages, "it serves the site", timeout=600)
-    # 15 s after the start, the daemon releases about 12 MB, and the next reload takes 3 MB of them back.
+    # 15 s after the start, the daemon releases its free memory, and the next reload takes some of it back.
     lab.wait_until(lambda: node.status().report["node"]["uptime_seconds"] > 20, "it has released its startup memory")
-    sizes = [memory(node.pid)[0]]
+    samples = [memory(node.pid)]
     for number in range(reloads):
         text = f"<h1>{number}</h1>".encode()
         with open(f"{node.site_path}/index.html", "wb") as page:
             page.write(text)
         node.reload()
         lab.wait_until(lambda: lab.http("/", address=node.address).body == text, "the new page is served", timeout=120)
-        sizes.append(memory(node.pid)[0])
-    most = memory(node.pid)[1]
-    print(f"{pages} pages: {sizes[0]:.0f} MB after the start, {sizes[-1]:.0f} after {reloads} reloads, {most:.0f} at most")
-    return sizes, most
+        samples.append(memory(node.pid))
+    sizes, peaks = map(list, zip(*samples))
+    print(f"{pages} pages: {sizes[0]:.0f} MB of data after the start, {sizes[-1]:.0f} after {reloads} reloads, {peaks[-1]:.0f} at most")
+    return sizes, peaks
 
 
 def test_publishing_again_and_again_takes_no_more_memory(single):
-    sizes, most = serve_again_and_again(single, pages=3_000, reloads=10)
-    # The peak includes the 12 MB of the startup. The site's names are 300 kB.
-    assert most < sizes[0] + 25
+    sizes, peaks = serve_again_and_again(single, pages=3_000, reloads=10)
+    # The site's names are 300 kB.
+    assert peaks[-1] < peaks[0] + 13
     # The first few reloads may still find memory that was never used before.
     assert sizes[-1] < max(sizes[2:4]) + 3
 
@@ -38,6 +38,6 @@ def test_publishing_again_and_again_takes_no_more_memory(single):
 @pytest.mark.slow
 def test_the_largest_site_takes_less_than_100_megabytes(single):
     with ends_within(2400):
-        sizes, most = serve_again_and_again(single, pages=99_990, reloads=50)
-    assert most < 100
+        sizes, peaks = serve_again_and_again(single, pages=99_990, reloads=50)
+    assert peaks[-1] < 100
     assert sizes[-1] < sizes[5] + 5
