@@ -18,7 +18,7 @@ LAB       = $(AS_ROOT) env BRAMBLE="$(abspath $(or $(BRAMBLE),$(DEBUG)))" $(if $
 SOURCES  := Package.swift Sources Tests
 
 .PHONY: help setup setup-run setup-lab setup-tools setup-bench setup-cross setup-deb setup-image setup-dist setup-qemu setup-system setup-here build program release run smoke test test-all pictures reference unit scenarios simulate simulate-failover simulate-update fuzz \
-        lab conformance test-slow test-homes test-dashboard test-deploy test-update test-soak test-year test-mixed cross test-cross deb engines image image-base dist dist-github dist-publish test-dist card-test card-test-old system-test bench-web bench-profile bench-counts bench-instructions bench-balance bench-publish bench-settings bench-alerts bench-mirror bench-images bench-databases bench-homes bench-dashboard bench-failover bench-failover-stress bench-membership lint format clean
+        lab conformance test-slow test-homes test-dashboard test-deploy test-update test-soak test-year test-mixed cross test-cross deb engines image image-base dist dist-github dist-publish test-dist card-test card-test-old system-test bench-web bench-profile bench-counts hot-text bench-instructions bench-balance bench-publish bench-settings bench-alerts bench-mirror bench-images bench-databases bench-homes bench-dashboard bench-failover bench-failover-stress bench-membership lint format clean
 
 help: ## list what can be made
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-22s %s\n", $$1, $$2}' Makefile
@@ -299,6 +299,9 @@ bench-profile: setup-bench $(MEASURED) ## profiles of requests beside the peers,
 
 bench-counts: setup-lab $(MEASURED) ## allocations, retains and instructions per request, a minute
 	@exec $(BENCH) -m bench.request_counts
+
+hot-text: setup-lab $(MEASURED) ## list the functions that a node keeps in memory, after larger changes to them; five minutes
+	@$(BENCH) -m bench.hot_text && rm -f $(RELEASE)
 
 bench-instructions: setup-bench ## instructions per request of the build for a Pi, and its choice of cipher, by emulation
 	@$(MAKE) --no-print-directory cross ARCH=arm64

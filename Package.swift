@@ -221,7 +221,8 @@ let layers: [Target] = [
         swiftSettings: standard),
     .target(
         name: "LinuxPlatform",
-        dependencies: ["Wire", "CGpiod", "CSystemd", "CLinux", system], path: "Sources/Platform/LinuxPlatform",
+        dependencies: ["Wire", "CGpiod", "CHotText", "CSystemd", "CLinux", system],
+        path: "Sources/Platform/LinuxPlatform",
         swiftSettings: standard),
     .target(
         name: "Updates", dependencies: ["ClusterState", "Wire"], path: "Sources/Features/Updates/Logic",
@@ -291,6 +292,7 @@ let layers: [Target] = [
     .systemLibrary(name: "CExpat", path: "Sources/Platform/CExpat", providers: [.apt(["libexpat1-dev"])]),
     .systemLibrary(name: "CYAML", path: "Sources/Platform/CYAML", providers: [.apt(["libyaml-dev"])]),
     .systemLibrary(name: "CLinux", path: "Sources/Platform/CLinux"),
+    .target(name: "CHotText", path: "Sources/Platform/CHotText"),
     .target(name: "CTOML", path: "Sources/Platform/CTOML"),
 ]
 

@@ -2,7 +2,7 @@ internal import FeatureKit
 internal import LinuxPlatform
 internal import ServiceLifecycle
 
-/// Releases memory that would otherwise stay locked: the code that only startup needed, and free heap pages.
+/// Releases memory that would otherwise stay locked: code that is rarely used, and free heap pages.
 struct MemoryCleanup: Service {
     /// By then the site is served and the node has found its peers.
     private static let startupDelay = Duration.seconds(15)
@@ -11,8 +11,10 @@ struct MemoryCleanup: Service {
     func run() async throws {
         try? await cancelWhenGracefulShutdown {
             try await Task.sleep(for: Self.startupDelay)
-            TextSegment.evictPages()
-            repeat { Heap.trim() } while await sleepUnlessCancelled(Self.trimInterval)
+            repeat {
+                TextSegment.trim()
+                Heap.trim()
+            } while await sleepUnlessCancelled(Self.trimInterval)
         }
     }
 }

@@ -24,6 +24,7 @@ from bench.web_servers import Bramble
 from harness.certificates import make_certificate
 
 REQUESTS = 200
+CALLGRIND = "valgrind --tool=callgrind --instr-atstart=no --compress-strings=no --demangle=no --fair-sched=yes".split()
 FUNCTIONS = {
     "allocations": ("malloc", "calloc", "realloc", "posix_memalign", "aligned_alloc"),
     "retains": ("swift_retain", "swift_retain_n"),
@@ -48,6 +49,11 @@ LOADS = [
 ]
 
 
+def control(pid: int, *words: str) -> None:
+    """Sends Callgrind a command, and waits until it is done."""
+    subprocess.run(["vgdb", f"--pid={pid}", *words], capture_output=True, check=True, timeout=120)
+
+
 class Counted(Bramble):
     """A node under Callgrind, which writes a file for each thread at each dump."""
 
@@ -56,13 +62,7 @@ class Counted(Bramble):
 
     def command(self) -> list[str]:
         """As `Bramble.command`."""
-        options = ["--instr-atstart=no", "--separate-threads=yes", "--compress-strings=no", "--fair-sched=yes"]
-        output = f"--callgrind-out-file={self.place}/counts"
-        return ["valgrind", "--tool=callgrind", *options, output, *super().command()]
-
-    def control(self, *words: str) -> None:
-        """Sends Callgrind a command, and waits until it is done."""
-        subprocess.run(["vgdb", f"--pid={self.pid}", *words], capture_output=True, check=True, timeout=120)
+        return [*CALLGRIND, "--separate-threads=yes", f"--callgrind-out-file={self.place}/counts", *super().command()]
 
     def send(self, load: Load, requests: int) -> None:
         """Sends requests one after the other."""
@@ -78,9 +78,9 @@ class Counted(Bramble):
 
     def count(self, load: Load, requests: int) -> Counter[str]:
         """The counts for so many requests, of the thread that has parsed them."""
-        self.control("zero")
+        control(self.pid, "zero")
         self.send(load, requests)
-        self.control("dump")
+        control(self.pid, "dump")
         files = list(Path(self.place).glob("counts.*"))
         threads = [parse(file.read_text("utf-8", "replace")) for file in files]
         for file in files:
@@ -99,19 +99,25 @@ def parse(profile: str) -> Counter[str]:
     return counts
 
 
-def measure(folder: str) -> dict[str, dict[str, float]]:
-    """The counts per request, by load."""
+def start_server(folder: str, stack: contextlib.ExitStack) -> Counted:
+    """Starts an instrumented node with a site and an app. Closing `stack` ends them."""
     os.chmod(folder, 0o755)
     Path(folder, "site").mkdir()
     for name in ("1k.bin", "index.html"):
         Path(folder, "site", name).write_bytes(os.urandom(1024))
     make_certificate(folder)
+    stack.callback(App(folder, APP).end)
+    server = Counted(folder, 8000)
+    stack.callback(server.end)
+    control(server.pid, "instrumentation", "on")
+    return server
+
+
+def measure(folder: str) -> dict[str, dict[str, float]]:
+    """The counts per request, by load."""
     results = {}
     with contextlib.ExitStack() as stack:
-        stack.callback(App(folder, APP).end)
-        server = Counted(folder, 8000)
-        stack.callback(server.end)
-        server.control("instrumentation", "on")
+        server = start_server(folder, stack)
         for load in LOADS:
             # The first run fills the caches, and the second has what a run costs without its further requests.
             _, few, many = (server.count(load, requests) for requests in (10, 10, 10 + REQUESTS))

@@ -1,9 +1,10 @@
-internal import CLinux
+internal import CHotText
 
 /// The executable's code pages in memory.
 public enum TextSegment {
-    /// Evicts all code pages (MADV_DONTNEED_LOCKED). Pages that are used again are faulted back in.
+    /// Locks the code of an idle node, a takeover and a request, and evicts the rest.
     ///
-    /// Two thirds of the code run at startup is never used again, and locked memory would keep it resident forever.
-    public static func evictPages() { _ = bramble_evict_text_pages() }
+    /// A page fault maps at least 64 KiB, and locked memory would keep them forever. So the release build links that
+    /// code together (`make hot-text`). Other pages are faulted back in when used, nearly always from the page cache.
+    public static func trim() { bramble_trim_text() }
 }

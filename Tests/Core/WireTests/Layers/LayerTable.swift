@@ -148,8 +148,8 @@ struct Layer: Sendable {
         Layer(name: "Wire", folder: "Core/Wire", isPure: true, others: ["Crypto", "Glibc"]),
     ]
 
-    /// Headers only, for `LinuxPlatform`; the store needs one call of CLinux.
-    static let cModules: Set<String> = ["CGpiod", "CLinux", "CSystemd"]
+    /// For `LinuxPlatform`; the store needs one call of CLinux.
+    static let cModules: Set<String> = ["CGpiod", "CHotText", "CLinux", "CSystemd"]
 
     /// The one place in a pure target where the system's random source is used: a key is made when a person asks.
     static let mayUseSystemRandomness: Set<String> = ["Sources/Core/Wire/Sealing/ClusterKey.swift"]

@@ -1,0 +1,5 @@
+// The hot text: the functions in .ci/hot-text, which the release build links next to each other.
+#pragma once
+
+/// Locks the hot text and Swift's type metadata, and unmaps the executable's other read-only pages, even if locked.
+void bramble_trim_text(void);
