@@ -48,7 +48,7 @@ def configuration(tmp_path):
 def test_version():
     answer = bramble("--version")
     assert answer.returncode == 0, answer.stderr
-    assert re.fullmatch(r"(bramble )?\d+\.\d+(\.\d+)?\S*", answer.stdout.strip())
+    assert re.fullmatch(r"(bramble )?\d+\.\d+\.\d+\+[0-9a-f]{7}", answer.stdout.strip())
 
 
 def test_check_of_a_right_configuration(configuration):
