@@ -170,7 +170,7 @@ struct OrderTests {
         target.stamp = HybridClock(node(1)).stamp(after: (2...20).map { HybridClock(node($0)).stamp(after: []) })
         var lineage = ByteReader(Array(repeating: 8, count: 73))
         (status.records.lineage, status.records.storage) = (try lineage.readLineage(), RecordStorage())
-        (status.target, status.progress) = (target, .missing(1))
+        (status.target, status.progress, status.agreement) = (target, .missing(1), 1)
         status.storedPrefixes = Array(repeating: 1, count: ReplicaStatus.maxPrefixes)
         status.noSpacePrefixes = status.storedPrefixes
         status.hostedPrefixes = Array(repeating: 1, count: ReplicaStatus.maxHostedPrefixes)

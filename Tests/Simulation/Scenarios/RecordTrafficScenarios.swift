@@ -73,6 +73,20 @@ struct RecordTrafficScenarios {
         #expect(others.allSatisfy(network.hasReceipt), network.report)
     }
 
+    @Test("a node that can't hear the collector learns what the others have stored", arguments: Seeds.firstHalf)
+    func unheardCollector(_ seed: UInt64) throws {
+        var network = cluster(of: 5, seed: seed)
+        let collector = try collector(of: network)
+        let author = try #require(network.hosts.first { $0 != collector })
+        network.apply(.cutOneWay(from: collector, to: author))
+        for token: UInt64 in 2...4 {
+            network.apply(.intervene(.addToken(token), author))
+            network.run(for: .seconds(2))
+            let progress = try #require(network.programs[author.index]).node.replicationProgress
+            #expect(progress.receipt(for: [progress.digest]).stored.count >= 4, network.report)
+        }
+    }
+
     @Test("a full disk is reported, and the traffic is linear again once it has room", arguments: Seeds.firstHalf)
     func fullDisk(_ seed: UInt64) throws {
         var network = cluster(of: 6, seed: seed)

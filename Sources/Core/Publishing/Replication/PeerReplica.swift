@@ -153,9 +153,9 @@ extension SiteReplication {
             hostedProblem: hostedProblem, agreement: ownAgreement)
     }
 
-    /// The members' hash, if this node is the collector and all live peers have its summary.
+    /// The collector's is the members' hash, once all live peers have its summary.
     private var ownAgreement: UInt64? {
-        guard relay.collector == node else { return nil }
+        guard relay.collector == node else { return relay.lacksAgreement ? SummaryRelay.noAgreement : nil }
         let summary = recordSummary
         let isShared = peers.allSatisfy { !$1.member.isAlive || replica.summary(of: $0) == summary }
         return isShared ? relay.membersHash : nil
@@ -171,7 +171,7 @@ extension SiteReplication {
             statusSequence += 1
             for node in peers.keys { peers[node]?.scheduleStatus(at: now) }
         }
-        for (node, peer) in peers where relay.covers(peer.member) && peer.status != nil {
+        for (node, peer) in peers where relay.covers(peer) && peer.status != nil {
             // Until there is an agreement, the peer's summary is outdated, and no reason to send all records.
             if let agreed { replica.receive(agreed, from: node) } else { replica.resetBackoff(for: node) }
         }
@@ -184,7 +184,7 @@ extension SiteReplication {
             let isRelayed = current.withoutDigests == sentStatus.withoutDigests
             sentStatus = current
             statusSequence += 1
-            for (node, peer) in peers where !isRelayed || !relay.covers(peer.member) {
+            for (node, peer) in peers where !isRelayed || !relay.covers(peer) {
                 peers[node]?.scheduleStatus(at: now)
             }
         }

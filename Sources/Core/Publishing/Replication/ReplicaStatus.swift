@@ -36,7 +36,7 @@ struct ReplicaStatus: Hashable, Sendable {
     /// Why the node has failed to fetch a hosted site's pending or current release. Only versions that can relay
     /// requests for a site send this.
     var hostedProblem: SiteProblem?
-    /// The hash of the members that all have the same `records`. Only the collector of a ``SummaryRelay`` sets it.
+    /// The hash of the members that all have the same `records`. Only the collector of a ``SummaryRelay`` sets one.
     var agreement: UInt64?
 
     /// The maximum number of releases on the main site's list.

@@ -18,6 +18,8 @@ struct SummaryRelay: Sendable {
     /// A hash of the live sessions. An agreement counts only for a node that sees the same ones.
     private(set) var membersHash: UInt64 = 0
 
+    /// Takes the place of an agreement in the status of a node that lacks one. Its peers then send it every change.
+    static let noAgreement: UInt64 = 0
     /// An agreement waits for the slowest disk.
     private static let timeout = Duration.seconds(1)
 
@@ -33,7 +35,13 @@ struct SummaryRelay: Sendable {
     }
 
     /// Whether this node and `peer` learn each other's digests from the collector.
-    func covers(_ peer: SiteMember) -> Bool { phase != .direct && peer.isAlive && peer.session.node != collector }
+    func covers(_ peer: PeerReplica) -> Bool {
+        phase != .direct && peer.member.isAlive && peer.member.session.node != collector
+            && peer.status?.agreement != Self.noAgreement
+    }
+
+    /// Whether there is a collector, but no agreement has come in time.
+    var lacksAgreement: Bool { phase == .direct && collector != nil }
 
     /// Advances the phase. Returns true if the node must now exchange its status with every peer.
     mutating func update(hasAgreement: Bool, at now: Instant) -> Bool {
