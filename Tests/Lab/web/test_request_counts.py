@@ -5,7 +5,7 @@ import subprocess
 import sys
 
 import pytest
-from node import BRAMBLE
+from node import BRAMBLE, PROJECT
 
 # The counts of `make bench-counts`, and a few percent for what the node does meanwhile.
 LIMITS = {
@@ -19,7 +19,8 @@ LIMITS = {
 
 @pytest.mark.skipif("/debug/" in BRAMBLE, reason="only the release build's counts mean something")
 def test_requests_stay_within_their_allocations_and_retains():
-    done = subprocess.run([sys.executable, "-m", "bench.request_counts", "--json"], capture_output=True, text=True)
+    command = [sys.executable, "-m", "bench.request_counts", "--json"]
+    done = subprocess.run(command, cwd=f"{PROJECT}/Tests/Lab", capture_output=True, text=True)
     assert done.returncode == 0, done.stderr
     results = json.loads(done.stdout)
     assert results.keys() == LIMITS.keys()
