@@ -153,7 +153,7 @@ extension SiteReplication {
             hostedProblem: hostedProblem, agreement: ownAgreement)
     }
 
-    /// The collector's is the members' hash, once all live peers have its summary.
+    /// The agreement in this node's status. The collector sets it once all live peers have its summary.
     private var ownAgreement: UInt64? {
         guard relay.collector == node else { return relay.lacksAgreement ? SummaryRelay.noAgreement : nil }
         let summary = recordSummary
