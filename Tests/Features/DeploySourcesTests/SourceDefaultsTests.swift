@@ -32,6 +32,15 @@ import Testing
         #expect((SourceDefaults(for: SourceSettings(), files: files).note != nil) == warns)
     }
 
+    @Test(arguments: [("vite", true), ("parcel", true), ("hexo", false)])
+    func aBundlersStartPageIsASource(generator: String, isBuilt: Bool) {
+        let package = #"{"scripts": {"build": "b"}, "devDependencies": {"\#(generator)": "1"}}"#
+        let defaults = SourceDefaults(for: SourceSettings(), files: ["package.json": package, "index.html": ""]) { _ in
+            true
+        }
+        #expect(defaults.command.hasSuffix("npm run build") == isBuilt && defaults.folder == (isBuilt ? "dist" : ""))
+    }
+
     @Test(arguments: [".", "../out"])
     func aBuildWithoutAFolderOfItsOwnIsNotTaken(folder: String) {
         #expect(settings(["netlify.toml": "build = { command = 'make', publish = '\(folder)' }"]) == ["", ""])

@@ -51,8 +51,8 @@ struct SourceDefaults: Sendable {
     }
 
     private mutating func adopt(_ recipe: ProjectRecipe, hasPage: Bool) {
-        // Jekyll's index.html is a template. Any other may be the finished page.
-        if command.isEmpty, hasPage, recipe.name != "Jekyll" || !folder.isEmpty {
+        // These generators' index.html is a source. Any other may be the finished page.
+        if command.isEmpty, hasPage, !["Jekyll", "Vite", "Parcel"].contains(recipe.name) || !folder.isEmpty {
             note = note ?? "The files are published as they are. \(recipe.advice(for: "[[source]]"))"
             return
         }
