@@ -67,6 +67,15 @@ def test_the_command_from_the_dashboard_is_all_that_it_takes(internet):
         assert not [text for text in [*shown, *command_lines(node).values()] if token()[20:] in text]
 
 
+def test_a_webhook_has_the_tunnels_name(internet):
+    _, home = Cloudflare(internet), internet.add_home("home", forward=())
+    internet.start()
+    with systemd(home):
+        add_cloudflare(home)
+        home.bramble("config", "set", "source.blog", '{ repository = "https://git.example.org/blog.git" }')
+        home.wait_until(lambda: f"https://{SITE}/" in home.bramble("source", "webhook", "blog"), "its URL is public")
+
+
 def test_a_node_whose_daemon_is_killed_or_hangs_loses_its_connector(internet, three):
     home, cloudflare = three
     assert answering(internet) == {"n1", "n2", "n3"} and cloudflare.downloads() == 2

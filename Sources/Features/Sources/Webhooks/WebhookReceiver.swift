@@ -85,9 +85,12 @@ final class WebhookReceiver: Job {
         guard let source = view.configuration.sources.first(where: { $0.name == name }) else {
             throw Refusal("there is no source with this name. `bramble source list` shows the names")
         }
-        let publicName = view.configuration.https.names.first { !$0.hasPrefix("*") }
+        let certified = view.configuration.https.names.first { !$0.hasPrefix("*") }
+        // Any site's or app's name will do, such as a tunnel's.
+        let other = view.node.flatMap { context.sites.visitorNames(on: $0).publicNames.first }
         return WebhookReport(
-            source: name, baseURL: publicName.map { "https://\($0)" } ?? context.sites.localURL,
+            source: name,
+            baseURL: certified.map { "https://\($0)" } ?? context.sites.publicURL(of: other, reserved: []),
             secret: source.webhookSecret.isEmpty ? nil : source.webhookSecret)
     }
 
