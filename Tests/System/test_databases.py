@@ -22,6 +22,8 @@ READ = "select string_agg(text, ' ') from letters"
 def test_an_app_gets_a_database_of_its_own_and_only_a_command_deletes_it(deb):
     with data_site(1, deb) as site:
         machine = site.first
+        # Its port and the next ones must not be the engines'.
+        site.define("tunnel.own", command="sleep infinity")
         site.add("mail-room", port=8000, database="postgres")
         site.wait_for_condition("database_down", "lack the database engines")
         site.add_engines()
@@ -30,12 +32,13 @@ def test_an_app_gets_a_database_of_its_own_and_only_a_command_deletes_it(deb):
         assert app.run("echo $DATABASE_URL $PGUSER") == f"{url} app_mail_room"
         assert "One Pi has the only copy" in site.bramble("database", "list")
         site.sql("mail-room", LETTERS)
+        assert '"bramble"' in machine.run("ss", "-Hltnp", "sport = 7390").stdout
 
         def connect(text):
             within(site.rack.client, lambda: psycopg2.connect(text, connect_timeout=5).close())
 
         with pytest.raises(psycopg2.OperationalError, match="no pg_hba.conf entry"):
-            connect(url.replace("127.0.0.1:7432", f"{machine.address}:7393"))
+            connect(url.replace("127.0.0.1:7432", f"{machine.address}:7443"))
         site.add_database("postgres")
         assert "no pg_hba.conf entry" in site.refusal("database", "shell", "postgres", "-c", r"\connect app_mail_room")
         password = url.split(":")[2].split("@")[0]

@@ -80,6 +80,7 @@ struct DataClusterTests {
         let text = #"{"founder":"\#(Self.nodes[0])","major":17,"nonce":"0123456789abcdef","number":1,"secret":"00"}"#
         let plan = try JSONCoding.decode(DataPlan.self, from: text.utf8)
         let next = plan.successor(founder: Self.nodes[1], parent: plan.generation)
+        #expect(plan.ports == (7390, 7391, 7392, 7393) && next.ports == plan.ports)
         #expect(plan.generation == "1-0123456789abcdef" && next.parent == plan.generation)
         #expect(
             [plan, next].map { $0.password(of: "app_shop") }

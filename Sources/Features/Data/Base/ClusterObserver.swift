@@ -29,7 +29,8 @@ struct ClusterObserver {
             let present = Set(snapshot.members.filter(\.state.isPresent).map(\.id))
             let cluster = await read(addresses, present: present, own: snapshot.session.node)
             let primary = state.value.runsPostgres ? await findPrimary(in: cluster, addresses, present: present) : nil
-            forwarder.setPrimary(primary.flatMap { addresses[$0] })
+            forwarder.setPrimary(
+                primary.flatMap { addresses[$0] }.map { SocketAddress(ip: $0, port: client.plan.ports.postgres) })
             state.update {
                 ($0.cluster, $0.lastCluster, $0.primary) = (cluster, cluster ?? $0.lastCluster, primary)
                 let isWorking = $0.runsPostgres ? primary != nil : cluster != nil

@@ -35,6 +35,8 @@ struct DataPlan: Codable, Hashable, Sendable {
     var startsStrict: Bool?
     /// Why the generation before, an upgrade, was taken back by itself.
     var failure: String?
+    /// Nil in the plans of earlier versions, whose ports are those of the first tunnels. etcd stores them with its data.
+    private var firstPort: UInt16?
 
     static let key = "data/plan"
     /// The key of the last generation whose etcd has run. After that, not even its founder may start another one.
@@ -51,7 +53,14 @@ struct DataPlan: Codable, Hashable, Sendable {
     /// The name of the generation, and of its folder on each node.
     var generation: String { "\(number)-\(nonce)" }
 
+    /// The ports at which each node's engines listen. The script `client` knows both of PostgreSQL's.
+    var ports: (etcd: UInt16, etcdPeer: UInt16, patroni: UInt16, postgres: UInt16) {
+        let first = firstPort ?? 7390
+        return (first, first &+ 1, first &+ 2, first &+ 3)
+    }
+
     init(founder: NodeID, major: Int) {
+        firstPort = 7440
         (number, nonce, secret) = (1, Self.random(bytes: 8), Self.random(bytes: 32))
         (self.founder, self.major) = ("\(founder)", major)
     }

@@ -5,18 +5,15 @@ internal import Wire
 /// Where the engines find each other. They only know names, which a hosts file resolves, so a node may get a new address.
 enum EngineAddress {
     static let domain = "bramble.internal"
-    static let etcdPort: UInt16 = 7390
-    static let etcdPeerPort: UInt16 = 7391
-    static let patroniPort: UInt16 = 7392
-    /// The script `client` has this number, too.
-    static let postgresPort: UInt16 = 7393
     /// The port on 127.0.0.1 that leads to the primary.
     static let primaryPort: UInt16 = 7432
 
     /// A node's name in etcd and Patroni.
     static func name(of node: NodeID) -> String { "n\(node)" }
     static func host(of node: NodeID) -> String { "\(name(of: node)).\(domain)" }
-    static func peerURL(of node: NodeID) -> String { "https://\(host(of: node)):\(etcdPeerPort)" }
+    static func peerURL(of node: NodeID, in plan: DataPlan) -> String {
+        "https://\(host(of: node)):\(plan.ports.etcdPeer)"
+    }
 
     /// Returns the node in a name, a host or a peer URL.
     static func node(in text: String) -> NodeID? { NodeID(text.trimmingPrefix("https://").dropFirst().prefix(32)) }

@@ -54,7 +54,8 @@ struct EngineClient: Sendable {
             try await put(nodes.map(\.description).joined(separator: " "), at: DataCluster.copiesKey, in: cluster)
         case .addLearner(let node):
             try await etcd(
-                "cluster/member/add", ["peerURLs": [.text(EngineAddress.peerURL(of: node))], "isLearner": true], at: ip)
+                "cluster/member/add",
+                ["peerURLs": [.text(EngineAddress.peerURL(of: node, in: plan))], "isLearner": true], at: ip)
         case .promote(let member): try await etcd("cluster/member/promote", ["ID": .text(member.id)], at: ip)
         case .remove(let member): try await etcd("cluster/member/remove", ["ID": .text(member.id)], at: ip)
         }
@@ -66,19 +67,19 @@ struct EngineClient: Sendable {
     /// Whether a node's PostgreSQL takes writes, and its Patroni has the leader lock.
     func isPrimary(at ip: IPAddress) async -> Bool {
         (try? await send(
-            "primary", nil, to: SocketAddress(ip: ip, port: EngineAddress.patroniPort), timeout: .seconds(2))) != nil
+            "primary", nil, to: SocketAddress(ip: ip, port: plan.ports.patroni), timeout: .seconds(2))) != nil
     }
 
     /// Sends a command to this node's Patroni.
     func patroni(_ path: String, _ body: ConfigValue) async throws(DataFailure) {
         try await send(
-            path, body, to: SocketAddress(ip: .v4(0x7F00_0001), port: EngineAddress.patroniPort), timeout: .seconds(40))
+            path, body, to: SocketAddress(ip: .v4(0x7F00_0001), port: plan.ports.patroni), timeout: .seconds(40))
     }
 
     @discardableResult
     func etcd(_ path: String, _ body: ConfigValue, at ip: IPAddress) async throws(DataFailure) -> EtcdResponse {
         let bytes = try await send(
-            "v3/\(path)", body, to: SocketAddress(ip: ip, port: EngineAddress.etcdPort), timeout: .seconds(2))
+            "v3/\(path)", body, to: SocketAddress(ip: ip, port: plan.ports.etcd), timeout: .seconds(2))
         guard let response = try? JSONCoding.decode(EtcdResponse.self, from: bytes) else {
             throw DataFailure("etcd's answer can't be read.")
         }

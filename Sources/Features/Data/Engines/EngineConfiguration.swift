@@ -28,13 +28,15 @@ struct EngineConfiguration {
             fields["skip-client-san-verification"] = true
             peerSecurity = .table(fields)
         }
-        let cluster = (members ?? [node]).map { "\(EngineAddress.name(of: $0))=\(EngineAddress.peerURL(of: $0))" }
+        let cluster = (members ?? [node]).map {
+            "\(EngineAddress.name(of: $0))=\(EngineAddress.peerURL(of: $0, in: plan))"
+        }
         let settings: ConfigValue = [
             "name": .text(EngineAddress.name(of: node)), "data-dir": "/data/etcd",
-            "listen-client-urls": "https://0.0.0.0:\(EngineAddress.etcdPort)",
-            "advertise-client-urls": "https://\(EngineAddress.host(of: node)):\(EngineAddress.etcdPort)",
-            "listen-peer-urls": "https://0.0.0.0:\(EngineAddress.etcdPeerPort)",
-            "initial-advertise-peer-urls": .text(EngineAddress.peerURL(of: node)),
+            "listen-client-urls": "https://0.0.0.0:\(plan.ports.etcd)",
+            "advertise-client-urls": "https://\(EngineAddress.host(of: node)):\(plan.ports.etcd)",
+            "listen-peer-urls": "https://0.0.0.0:\(plan.ports.etcdPeer)",
+            "initial-advertise-peer-urls": .text(EngineAddress.peerURL(of: node, in: plan)),
             "initial-cluster": .text(cluster.joined(separator: ",")), "initial-cluster-token": .text(plan.generation),
             "initial-cluster-state": members == nil ? "new" : "existing",
             "client-transport-security": security, "peer-transport-security": peerSecurity,
@@ -61,12 +63,12 @@ struct EngineConfiguration {
             ]
         }
         let api: [String: ConfigValue] = [
-            "listen": "0.0.0.0:\(EngineAddress.patroniPort)", "connect_address": "\(host):\(EngineAddress.patroniPort)",
+            "listen": "0.0.0.0:\(plan.ports.patroni)", "connect_address": "\(host):\(plan.ports.patroni)",
             "verify_client": "required",
         ]
         let postgres: ConfigValue = [
-            "listen": "0.0.0.0:\(EngineAddress.postgresPort)",
-            "connect_address": "\(host):\(EngineAddress.postgresPort)",
+            "listen": "0.0.0.0:\(plan.ports.postgres)",
+            "connect_address": "\(host):\(plan.ports.postgres)",
             "data_dir": "/data/postgres", "pgpass": "/tmp/pgpass", "use_unix_socket": true,
             "use_unix_socket_repl": true,
             "authentication": [
@@ -106,7 +108,7 @@ struct EngineConfiguration {
             "restapi": .table(api.merging(Self.tls) { $1 }),
             "ctl": ["cacert": "/config/ca.pem", "certfile": "/config/cert.pem", "keyfile": "/config/key.pem"],
             "etcd3": [
-                "hosts": .list(nodes.sorted().map { "\(EngineAddress.host(of: $0)):\(EngineAddress.etcdPort)" }),
+                "hosts": .list(nodes.sorted().map { "\(EngineAddress.host(of: $0)):\(plan.ports.etcd)" }),
                 "protocol": "https",
                 "cacert": "/config/ca.pem", "cert": "/config/cert.pem", "key": "/config/key.pem",
             ],

@@ -61,7 +61,7 @@ struct PostgresAdmin {
         stalledSince = isStalled ? stalledSince ?? now : nil
         guard let stalledSince, stalledSince.duration(to: now) > Self.maxStall else { return }
         self.stalledSince = nil
-        guard let primary, await PortProbe.run(SocketAddress(ip: primary, port: EngineAddress.postgresPort)) == .open,
+        guard let primary, await PortProbe.run(SocketAddress(ip: primary, port: plan.ports.postgres)) == .open,
             !cluster.servers.values.contains(where: { $0.state == "creating replica" })
         else { return }
         logger.warning("this node's copy of the databases is too far behind, so it copies the primary again")

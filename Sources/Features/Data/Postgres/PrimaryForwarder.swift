@@ -12,7 +12,7 @@ internal import Wire
 /// waits for a node that is gone.
 final class PrimaryForwarder: Sendable {
     private struct State {
-        var primary: IPAddress?
+        var primary: Wire.SocketAddress?
         /// The clients that are connected to it.
         var relayed: [ObjectIdentifier: any Channel] = [:]
         /// All open clients.
@@ -28,7 +28,7 @@ final class PrimaryForwarder: Sendable {
 
     private let state = Mutex(State())
 
-    func setPrimary(_ address: IPAddress?) {
+    func setPrimary(_ address: Wire.SocketAddress?) {
         let stale = state.withLock { state -> [any Channel] in
             guard state.primary != address else { return [] }
             defer { (state.primary, state.relayed) = (address, [:]) }
@@ -76,7 +76,7 @@ final class PrimaryForwarder: Sendable {
             client.eventLoop.scheduleTask(in: Self.retryInterval) { self.connect(client, until: deadline) }
         }
         guard let primary = state.withLock(\.primary),
-            let address = try? NIOCore.SocketAddress(ipAddress: "\(primary)", port: Int(EngineAddress.postgresPort))
+            let address = try? NIOCore.SocketAddress(ipAddress: "\(primary.ip)", port: Int(primary.port))
         else { return retry() }
         ClientBootstrap(group: client.eventLoop).connectTimeout(.seconds(2))
             .channelOption(.autoRead, value: false).channelOption(.tcpOption(.tcp_nodelay), value: 1)
