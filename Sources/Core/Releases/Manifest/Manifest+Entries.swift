@@ -36,7 +36,7 @@ extension Manifest {
         public subscript(path: String) -> Entry? { position(ofPath: path).map { self[$0] } }
 
         /// Returns the position of the entry whose path matches bytewise.
-        func position(ofPath path: String) -> Int? {
+        public func position(ofPath path: String) -> Int? {
             let wanted = EscapedPath.escape(path)[...]
             let index = partitionPoint(of: count) { EscapedPath.precedes(line(at: $0).path, wanted) }
             return index < count && line(at: index).path == wanted ? index : nil

@@ -132,7 +132,7 @@ struct NetlifyImport: SiteTranslator {
         for path in Self.inputs { remove(path) }
         for path in site.files.lazy.map(\.path) where edits.files[path] == nil {
             let name = path.split(separator: "/").last?.lowercased() ?? ""
-            guard name.contains("netlify"), Self.copySuffixes.contains(where: name.hasSuffix),
+            guard Self.copySuffixes.contains(where: name.hasSuffix), name.contains("netlify"),
                 HeaderRules.mentionsBasicAuth(try read(path, of: site))
             else { continue }
             remove(path)

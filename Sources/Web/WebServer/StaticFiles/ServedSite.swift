@@ -103,11 +103,11 @@ public final class ServedSite: Sendable {
         _ manifest: Manifest, from store: ObjectStore, isVerified: Bool = false
     ) throws(StoreError) -> PreparedRelease {
         if !isVerified || store.hasDiscardedObjects { try SiteContent.checkComplete(manifest, in: store) }
-        if case .active(let content) = state, content.isLoaded(from: manifest, in: store) {
-            return PreparedRelease(content: content)
-        }
+        let active: SiteContent? = if case .active(let content) = state { content } else { nil }
+        if let active, active.isLoaded(from: manifest, in: store) { return PreparedRelease(content: active) }
         return PreparedRelease(
-            content: try SiteContent(manifest, from: store, budget: budget, corruptionReporter: corruptionReporter))
+            content: try SiteContent(
+                manifest, from: store, budget: budget, corruptionReporter: corruptionReporter, reusing: active))
     }
 
     /// Registers the next release before it is activated, so that its files with hashed names are served already.

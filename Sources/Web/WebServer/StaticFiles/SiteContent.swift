@@ -44,7 +44,7 @@ final class SiteContent: Sendable {
     init(
         _ manifest: Manifest, from store: ObjectStore, budget: ServedSite.MemoryBudget,
         corruptionReporter: CorruptionReporter,
-        isDraft: Bool = false, allowsMissingObjects: Bool = false
+        isDraft: Bool = false, allowsMissingObjects: Bool = false, reusing earlier: SiteContent? = nil
     ) throws(StoreError) {
         release = manifest.id
         self.isDraft = isDraft
@@ -54,7 +54,7 @@ final class SiteContent: Sendable {
         redirects = RedirectRules(try store.readRulesFile("_redirects", of: manifest))
         headers = HeaderRules(try store.readRulesFile("_headers", of: manifest))
         smallFiles = try SmallFileCache(
-            of: manifest, from: store, budget: budget,
+            of: manifest, from: store, budget: budget, reusing: earlier.map { ($0.smallFiles, $0.shared.manifest) },
             corruptionReporter: allowsMissingObjects ? corruptionReporter : nil)
         memoryQuota = MemoryQuota(budget.onDemandBytes)
         maxCachedFileSize = UInt64(max(0, budget.maxFileSize))

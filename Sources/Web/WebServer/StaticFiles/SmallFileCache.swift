@@ -33,9 +33,10 @@ struct SmallFileCache: Sendable {
     init() { locations = [] }
 
     /// Loads files, smallest first, until the budget is used up. An unreadable file is reported to
-    /// `corruptionReporter`, or throws if that is nil.
+    /// `corruptionReporter`, or throws if that is nil. What `earlier` has for the same path isn't read again.
     init(
         of manifest: Manifest, from store: ObjectStore, budget: ServedSite.MemoryBudget,
+        reusing earlier: (cache: SmallFileCache, manifest: Manifest)? = nil,
         corruptionReporter: CorruptionReporter? = nil
     ) throws(StoreError) {
         locations = Array(repeating: Location(), count: manifest.files.count)
@@ -55,7 +56,8 @@ struct SmallFileCache: Sendable {
             remaining -= Int(candidate.size)
             guard remaining >= 0, blocks.count < Int(UInt16.max) else { return }
             do throws(StoreError) {
-                locations[position] = add(try store.read(object))
+                let known = earlier.flatMap { $0.cache.content(of: object, at: file.path, in: $0.manifest) }
+                locations[position] = if let known { add(known) } else { add(try store.read(object)) }
                 locations[position].isPacked = candidate.isPacked
             } catch {
                 guard let corruptionReporter else { throw error }
@@ -92,16 +94,29 @@ struct SmallFileCache: Sendable {
     }
 
     /// The content of a file; nil if it isn't cached.
-    func content(of file: SiteFile) -> ByteBuffer? { bytes(of: file, isPacked: false, file.size) }
+    func content(of file: SiteFile) -> ByteBuffer? { bytes(at: file.position, isPacked: false, file.size) }
 
     /// The packed object with a file's compressed variants; nil if it isn't cached.
     func packedVariants(of file: SiteFile, _ packed: Manifest.Entry) -> ByteBuffer? {
-        bytes(of: file, isPacked: true, packed.size)
+        bytes(at: file.position, isPacked: true, packed.size)
     }
 
-    private func bytes(of file: SiteFile, isPacked: Bool, _ size: UInt64) -> ByteBuffer? {
-        guard file.position < locations.count else { return nil }
-        let location = locations[file.position]
+    /// The cached bytes for a path of this cache's manifest, if they are `object`.
+    private func content(of object: ObjectID, at path: String, in manifest: Manifest) -> [UInt8]? {
+        guard let position = manifest.files.position(ofPath: path) else { return nil }
+        let packed = manifest.compressedVariants(of: path)
+        let entry = packed ?? manifest.files[position]
+        guard entry.object == object, let buffer = bytes(at: position, isPacked: packed != nil, entry.size) else {
+            return nil
+        }
+        // Otherwise a bit flip in memory would be passed on to all later releases.
+        let content = Array(buffer: buffer)
+        return ObjectID(hashing: content) == object ? content : nil
+    }
+
+    private func bytes(at position: Int, isPacked: Bool, _ size: UInt64) -> ByteBuffer? {
+        guard position < locations.count else { return nil }
+        let location = locations[position]
         guard location.block != .max, location.isPacked == isPacked else { return nil }
         return blocks[Int(location.block)].getSlice(at: Int(location.offset), length: Int(size))
     }

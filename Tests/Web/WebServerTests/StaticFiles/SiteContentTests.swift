@@ -42,6 +42,25 @@ struct SiteContentTests {
         }
     }
 
+    @Test("a release takes unchanged files from the previous one's memory")
+    func reuse() throws {
+        let files = ["same": pattern(10), "changed": pattern(20), "gone": pattern(30)]
+        try withStore(files) { store, old throws in
+            let budget = ServedSite.MemoryBudget(preloadedBytes: 1000, maxFileSize: 1000)
+            let earlier = try SmallFileCache(of: old, from: store, budget: budget)
+            let written = ["added": pattern(5), "changed": Array(pattern(20).reversed())]
+            let same = try #require(old.files["same"])
+            let new = try Manifest(
+                entries: written.map { .init(path: $0, object: try store.put($1), size: UInt64($1.count)) } + [same])
+            try store.discard(same.object)
+            let cache = try SmallFileCache(of: new, from: store, budget: budget, reusing: (earlier, old))
+            for (position, entry) in new.files.enumerated() {
+                let content = cache.content(of: SiteFile(entry, at: position))
+                #expect(content.map { Array($0.readableBytesView) } == written[entry.path] ?? files[entry.path])
+            }
+        }
+    }
+
     @Test("files that are asked for again stay at hand; others are forgotten, so that they take a bounded room")
     func recentFiles() throws {
         let files = PreparedFileCache()
