@@ -37,7 +37,7 @@ struct PeerFailureScenarios {
     }
 
     @Test(
-        "after a power cut it is avoided in 40 ms, and its clients are tickled in 240", arguments: [false, true],
+        "after a power cut it is avoided in 40 ms, and its clients are tickled in 180", arguments: [false, true],
         Seeds.first(20)
     )
     func powerCut(_ ofLeader: Bool, _ seed: UInt64) throws {
@@ -45,9 +45,9 @@ struct PeerFailureScenarios {
         network.apply(.powerOff(victim))
         network.run(for: .milliseconds(40))
         #expect(isAvoided(victim, in: network), network.report)
-        network.run(for: .milliseconds(110))
+        network.run(for: .milliseconds(70))
         #expect(tickles(network).isEmpty)
-        network.run(for: .milliseconds(90))
+        network.run(for: .milliseconds(70))
         #expect(tickles(network) == [Self.connection], network.report)
         #expect(network.hosts.allSatisfy { $0 == victim || member(victim, in: network, of: $0) == nil })
         network.run(for: .seconds(20))
@@ -137,7 +137,7 @@ struct PeerFailureScenarios {
         }
     }
 
-    @Test("an outage of 100 ms resets nothing", arguments: [false, true], Seeds.first(10))
+    @Test("an outage of 100 ms resets nothing", arguments: [false, true], Seeds.first(20))
     func shortOutage(_ ofLeader: Bool, _ seed: UInt64) throws {
         var (network, victim) = try cluster(seed: seed, ofLeader: ofLeader)
         network.apply(.partition([[victim], network.hosts.filter { $0 != victim }]))

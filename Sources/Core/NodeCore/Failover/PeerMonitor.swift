@@ -15,7 +15,7 @@ struct FailedPeers: Sendable {
 ///
 /// A peer answers each advertisement with a heartbeat. If that is missing, its kernel is probed over a lifeline. The
 /// verdict comes in two steps, because their cost differs if they are wrong. After less than an interval the peer is
-/// `silent`, and only gets no new connections. After nine intervals it is `lost`, and its connections are reset.
+/// `silent`, and only gets no new connections. After about six intervals it is `lost`, and its connections are reset.
 /// On a slow or lossy link, each step takes about one `LinkMargin` longer.
 struct PeerMonitor: Sendable {
     enum State: Sendable {
@@ -48,9 +48,12 @@ struct PeerMonitor: Sendable {
 
         /// A heartbeat normally arrives within a millisecond.
         var firstProbeDelay: Duration { max(interval / 8, .milliseconds(2)) }
-        /// The time between two probes until the first verdict, and after it.
-        var probeSpacing: (fast: Duration, slow: Duration) {
-            (max(interval / 4, .milliseconds(5)), max(interval * 2, .milliseconds(40)))
+
+        /// The time between two probes. A silent peer on a good link is lost as early as an outage of 100 ms allows.
+        func probeSpacing(in state: State, margin: Duration) -> Duration {
+            let step = max(interval / 4, .milliseconds(5))
+            if state == .responsive { return step + margin / 6 }
+            return state == .silent && margin == .zero ? step * 11 / 2 : step * 8 + margin / 6
         }
     }
 
@@ -249,9 +252,9 @@ struct PeerMonitor: Sendable {
                 continue
             default: break
             }
-            let spacing = peers[index].state == .responsive ? timing.probeSpacing.fast : timing.probeSpacing.slow
+            let spacing = timing.probeSpacing(in: peers[index].state, margin: margin)
             peers[index].wait?.unansweredProbes += 1
-            peers[index].wait?.nextStepAt = now.advanced(by: spacing + margin / 6)
+            peers[index].wait?.nextStepAt = now.advanced(by: spacing)
             tasks.append(.probe(node))
         }
         return tasks
