@@ -20,7 +20,7 @@ public struct Instant: InstantProtocol, Hashable, Sendable, CustomStringConverti
 
     /// The time from this instant to `other`; negative if `other` is earlier.
     public func duration(to other: Instant) -> Duration {
-        .nanoseconds(other.nanoseconds) - .nanoseconds(nanoseconds)
+        Duration(attoseconds: (Int128(other.nanoseconds) - Int128(nanoseconds)) * 1_000_000_000)
     }
 
     /// The whole seconds from this instant to `now`; 0 if this instant is in the future.
@@ -41,11 +41,5 @@ public struct Instant: InstantProtocol, Hashable, Sendable, CustomStringConverti
 
 extension Duration {
     /// The duration in nanoseconds, saturated to 64 bits (292 years).
-    public var wholeNanoseconds: Int64 {
-        let (seconds, attoseconds) = components
-        let (scaled, overflow) = seconds.multipliedReportingOverflow(by: 1_000_000_000)
-        guard !overflow else { return seconds < 0 ? .min : .max }
-        let (sum, overflowed) = scaled.addingReportingOverflow(attoseconds / 1_000_000_000)
-        return overflowed ? (seconds < 0 ? .min : .max) : sum
-    }
+    public var wholeNanoseconds: Int64 { Int64(clamping: attoseconds / 1_000_000_000) }
 }

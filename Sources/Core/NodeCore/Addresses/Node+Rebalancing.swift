@@ -60,7 +60,7 @@ extension Node {
             isWanted ? membershipView.candidates : [],
             spreadsAddresses: configuration.live.rebalancesAddresses && routers.count > 1, at: now)
         // Between two nodes, the fault is more likely at the wireless end.
-        if membershipView.presentPeers.count > 1 { due.removeAll(where: isSuppressed) }
+        if !due.isEmpty, membershipView.presentPeers.count > 1 { due.removeAll(where: isSuppressed) }
         guard !due.isEmpty, routers.allSatisfy({ $0.handover == nil }),
             let held = routers.firstIndex(where: { $0.vrrp.state == .active })
         else { return nil }
