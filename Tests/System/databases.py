@@ -192,6 +192,24 @@ class DataSite(Site):
         assert not lost, f"confirmed rows are lost: {lost}"
 
 
+def power_cut(site: DataSite, machine: Machine) -> Iterator[None]:
+    site.cut_power(machine)
+    yield
+    site.power_on(machine)
+
+
+def split(site: DataSite, machine: Machine) -> Iterator[None]:
+    site.rack.blackhole(machine)
+    yield
+    site.rack.unblackhole(machine)
+
+
+def hang(site: DataSite, machine: Machine) -> Iterator[None]:
+    Path(machine.cgroup, "cgroup.freeze").write_text("1")
+    yield
+    Path(machine.cgroup, "cgroup.freeze").write_text("0")
+
+
 class Writer:
     """A client in the LAN."""
 

@@ -5,26 +5,8 @@ import time
 from pathlib import Path
 
 import pytest
-from databases import FAULTS, SEED, choose_faults, data_site
+from databases import FAULTS, SEED, choose_faults, data_site, hang, power_cut, split
 from namespace import ip
-
-
-def power_cut(site, machine):
-    site.cut_power(machine)
-    yield
-    site.power_on(machine)
-
-
-def split(site, machine):
-    site.rack.blackhole(machine)
-    yield
-    site.rack.unblackhole(machine)
-
-
-def hang(site, machine):
-    Path(machine.cgroup, "cgroup.freeze").write_text("1")
-    yield
-    Path(machine.cgroup, "cgroup.freeze").write_text("0")
 
 
 def full_card(site, machine):
@@ -128,7 +110,7 @@ def test_a_switchover_never_promotes_a_replica_that_lacks_a_commit(deb, index):
             states = [copy for copy in site.data()["copies"] if copy["state"] == "replica"]
             name = sorted(states, key=lambda copy: copy["node"])[index]["name"]
             lagging = next(machine for machine in site.machines if machine.name == name)
-            rule = f"to {lagging.address} ipproto tcp sport 7393 blackhole".split()
+            rule = f"to {lagging.address} ipproto tcp sport 7443 blackhole".split()
             ip("rule", "add", *rule, inside=primary.namespace)
             # This row only reaches the other replica.
             site.sql("shop", "insert into rows values (0)", primary)

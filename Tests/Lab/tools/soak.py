@@ -35,8 +35,6 @@ from tools.soak_resources import Usage
 
 OUTPUT = os.path.join(PROJECT, ".build", "bench", "soak.json")
 PAGES = ("", "nodes", "sites", "apps", "settings")
-# With fewer rounds, the list of releases and the history of settings are still filling after the first quarter.
-MIN_ROUNDS_FOR_GROWTH = 80
 Undo = Callable[[], object]
 
 
@@ -175,10 +173,10 @@ def run(rounds: int, seconds: float, seed: int) -> dict:
             visits.update(good, broken=broken)
             problems += [f"round {number}, {fault}: {answer}" for answer in wrong]
             for name, node in soak.nodes.items():
-                samples[name].append(soak_resources.usage(node))
+                samples[name].append(soak_resources.usage(node.pid, Path(node.data_path)))
             latest = ", ".join(f"{name} {value:.1f}" for name, value in samples["n1"][-1]._asdict().items())
             say(f"{number}: {fault}; {sum(good.values())} visits, {broken} broken, {len(wrong)} wrong; n1: {latest}")
-    if rounds >= MIN_ROUNDS_FOR_GROWTH:
+    if rounds >= soak_resources.MIN_SAMPLES:
         threads = max(soak_resources.quarters(used)[1].threads for used in samples.values())
         for name, used in samples.items():
             problems += [f"{name}: {grown}" for grown in soak_resources.growth(used, threads)]

@@ -7,7 +7,6 @@ from pathlib import Path
 from typing import NamedTuple
 
 from bench.processes import PAGE
-from node import Node
 
 
 class Usage(NamedTuple):
@@ -23,17 +22,19 @@ class Usage(NamedTuple):
 
 # How much the last quarter of a run may be above the second. The event log grows to half a megabyte.
 TOLERANCE = Usage(memory=3, anonymous=2, descriptors=8, threads=2, data=0.6, files=10)
+# With fewer rounds, the list of releases and the history of settings are still filling after the first quarter.
+MIN_SAMPLES = 80
 
 
-def usage(node: Node) -> Usage:
-    """What the node uses now."""
+def usage(pid: int, data: Path) -> Usage:
+    """What a daemon with this data folder uses now."""
     sizes = []
-    for folder, _, names in os.walk(node.data_path):
+    for folder, _, names in os.walk(data):
         for name in names:
             with contextlib.suppress(FileNotFoundError):
                 sizes.append(os.lstat(f"{folder}/{name}").st_size)
-    descriptors, threads = (len(os.listdir(f"/proc/{node.pid}/{name}")) for name in ("fd", "task"))
-    resident, mapped = map(int, Path(f"/proc/{node.pid}/statm").read_text("ascii").split()[1:3])
+    descriptors, threads = (len(os.listdir(f"/proc/{pid}/{name}")) for name in ("fd", "task"))
+    resident, mapped = map(int, Path(f"/proc/{pid}/statm").read_text("ascii").split()[1:3])
     memory, anonymous = (pages * PAGE / 1e6 for pages in (resident, resident - mapped))
     return Usage(memory, anonymous, descriptors, threads, sum(sizes) / 1e6, len(sizes))
 
