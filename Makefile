@@ -258,7 +258,7 @@ test-dist: setup-dist ## `make dist` with stand-ins for Raspberry Pi's packages,
 # The image of another commit will not do, unless it is named: IMAGE=file.
 IS_IMAGE = [ -n "$(IMAGE)" ] || [ -e ".build/arm64/bramble-$$(image/version . | tr '~' -)-arm64.img" ]
 
-card-test: setup-system setup-qemu build ## the image, on computers that QEMU plays (SHORT=1; ARGS="-k panic": some of the tests)
+card-test: setup-system setup-qemu build ## the image, on computers that QEMU plays (SHORT=1; ARGS="-k panic": some of the tests; RESUME=1: what hasn't passed yet)
 	@.ci/setup-tools browser
 	@$(IS_IMAGE) || $(MAKE) --no-print-directory image
 	@SWIFT="$(SWIFT)" SHORT="$(SHORT)" PYTEST_ADDOPTS="$(ARGS)" Tests/run cards
@@ -275,7 +275,7 @@ $(OLD_CARDS)/card.img:
 card-test-old: $(if $(OLD_IMAGE),,$(OLD_CARDS)/card.img) ## the manual's last flash, from an image of commit 9aff1511 (OLD_IMAGE=file: that image)
 	@OLD_IMAGE="$(abspath $(or $(OLD_IMAGE),$(OLD_CARDS)/card.img))" $(MAKE) --no-print-directory card-test ARGS="-k last_flash"
 
-system-test: setup-system setup-qemu build ## the package on machines with systemd, and the image in QEMU, hours (SHORT=1: a quarter of an hour)
+system-test: setup-system setup-qemu build ## the package on machines with systemd, and the image in QEMU, hours (SHORT=1: a quarter of an hour; RESUME=1: what hasn't passed yet)
 	@.ci/setup-tools browser
 	@$(IS_IMAGE) || $(MAKE) --no-print-directory image
 	@PATH="$(TOOLCHAIN):$$PATH" SWIFT="$(SWIFT)" ARCH=amd64 SHORT="$(SHORT)" PYTEST_ADDOPTS="$(ARGS)" \

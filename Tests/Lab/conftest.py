@@ -6,7 +6,6 @@ import os
 import re
 import shutil
 import sys
-from pathlib import Path
 
 import pytest
 
@@ -16,9 +15,8 @@ from again import Again  # noqa: E402
 from bench.arithmetic import MILLISECOND  # noqa: E402
 from bench.weather import Weather  # noqa: E402
 from bounds import ends_within  # noqa: E402
-from harness import features  # noqa: E402
+from harness import features, results  # noqa: E402
 from harness.internet import Internet  # noqa: E402
-from harness.results import Results  # noqa: E402
 from harness.published_programs import make_program  # noqa: E402
 from lab import Lab  # noqa: E402
 from node import BRAMBLE, BRAMBLE_OLD  # noqa: E402
@@ -32,8 +30,7 @@ HAD_USUAL_FOLDER = "BRAMBLE_LAB_HAD_USUAL_FOLDER"
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--feature", default="", help="run only these features, separated by spaces")
-    parser.addoption("--results", help="append each test's result to this file")
-    parser.addoption("--resume", action="store_true", help="leave out the tests that have passed, according to --results")
+    results.add_options(parser)
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -49,9 +46,7 @@ def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", "alone: needs the whole machine; `make test` runs it after the others")
     config.addinivalue_line("markers", "max_stall(ms): a failure is retried if the machine stalled for this long (again.py)")
     config.pluginmanager.register(features)
-    if path := config.getoption("results"):
-        programs = [Path(program) for program in (BRAMBLE, BRAMBLE_OLD) if program]
-        config.pluginmanager.register(Results(config, Path(path), programs, config.getoption("resume")))
+    results.register(config, [BRAMBLE, BRAMBLE_OLD])
     # Poll often enough to detect stalls of about 20 ms.
     config.pluginmanager.register(Again(Weather(None, sleep=5 * MILLISECOND)))
 

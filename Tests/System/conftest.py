@@ -10,8 +10,14 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, os.path.join(os.path.dirname(HERE), "Lab")]
 
 from bounds import ends_within  # noqa: E402
+from cards import IMAGE  # noqa: E402
 from computer import Computer  # noqa: E402
+from harness import results  # noqa: E402
 from machine import ROOT, Machine, Rack, package  # noqa: E402
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    results.add_options(parser)
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -21,6 +27,7 @@ def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", "pi: the image on a Pi that QEMU plays")
     config.addinivalue_line("markers", "short: run by SHORT=1, too")
     config.addinivalue_line("markers", "longest(seconds): a time limit in place of the usual one")
+    results.register(config, [IMAGE, package()])
 
 
 # Seconds, twice and more what the longest test without its own limit takes. An emulated start takes minutes.

@@ -58,3 +58,15 @@ class Results:
         }
         with self._path.open("a") as file:
             print(json.dumps(result), file=file)
+
+
+def add_options(parser: pytest.Parser) -> None:
+    parser.addoption("--results", help="append each test's result to this file")
+    parser.addoption("--resume", action="store_true", help="leave out the tests that --results has as passed")
+
+
+def register(config: pytest.Config, programs: list[str]) -> None:
+    """Records the results for those of the programs that are named, if the options ask for it."""
+    if path := config.getoption("results"):
+        files = [Path(program) for program in programs if program]
+        config.pluginmanager.register(Results(config, Path(path), files, config.getoption("resume")))
