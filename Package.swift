@@ -39,7 +39,7 @@ let nioSSL: Target.Dependency = .product(name: "NIOSSL", package: "swift-nio-ssl
 /// What every feature may import.
 let featureBase: [Target.Dependency] = [
     "FeatureKit", "JobCoordination", "OperatorTools", "Dashboard", "ControlAPI", "Settings", "Alerting", "Outside",
-    "WebServer", "HomeRecords",
+    "WebServer", "HomeRecords", "SharedLoop",
     "LinuxPlatform", "NodeCore", "Publishing", "Membership", "Releases", "ClusterState", "Wire", arguments, crypto,
     logging,
 ]
@@ -120,7 +120,10 @@ let layers: [Target] = [
         ],
         swiftSettings: small,
         // Swift exports every function, so none can be left out. Nobody links to this program.
-        linkerSettings: [.unsafeFlags(["-Xlinker", "--no-export-dynamic"], .when(configuration: .release))]),
+        // Lazy binding would read the symbol tables of evicted libraries during a takeover.
+        linkerSettings: [
+            .unsafeFlags(["-Xlinker", "--no-export-dynamic", "-Xlinker", "-znow"], .when(configuration: .release))
+        ]),
     .target(
         name: "BrambleDaemon",
         dependencies: [
@@ -155,7 +158,7 @@ let layers: [Target] = [
         name: "Dashboard",
         dependencies: [
             "ControlAPI", "Settings", "WebServer", "HTTPCore", "Archives", "Releases", "ClusterState", "Wire",
-            "Publishing", "LinuxPlatform", "CDashboardPages", crypto,
+            "Publishing", "LinuxPlatform", "SharedLoop", "CDashboardPages", crypto,
             logging, lifecycle, nioCore, nioPosix, nioSSL, .product(name: "HummingbirdCore", package: "hummingbird"),
         ], path: "Sources/Admin/Dashboard",
         swiftSettings: small),
@@ -186,8 +189,8 @@ let layers: [Target] = [
     .target(
         name: "Outside",
         dependencies: [
-            "LinuxPlatform", "HomeRecords", "Wire", "CExpat", crypto, httpClient, nioCore, nioPosix, nioHTTP1,
-            nioSSL,
+            "LinuxPlatform", "SharedLoop", "HomeRecords", "Wire", "CExpat", crypto, httpClient, nioCore, nioPosix,
+            nioHTTP1, nioSSL,
         ], path: "Sources/Platform/Outside",
         swiftSettings: small),
     .target(
@@ -216,9 +219,11 @@ let layers: [Target] = [
         path: "Sources/Platform/Certificates", swiftSettings: small),
     .target(
         name: "Exchange",
-        dependencies: ["Publishing", "Releases", "Wire", nioCore, nioPosix, nioSSL, nioTLS, crypto, logging],
-        path: "Sources/Platform/Exchange",
+        dependencies: [
+            "SharedLoop", "Publishing", "Releases", "Wire", nioCore, nioPosix, nioSSL, nioTLS, crypto, logging,
+        ], path: "Sources/Platform/Exchange",
         swiftSettings: standard),
+    .target(name: "SharedLoop", dependencies: [nioPosix], path: "Sources/Platform/SharedLoop", swiftSettings: small),
     .target(
         name: "LinuxPlatform",
         dependencies: ["Wire", "CGpiod", "CHotText", "CSystemd", "CLinux", system],
@@ -438,7 +443,7 @@ let tests: [Target] = [
         name: "DHCPTests", dependencies: ["DHCP", "Wire"], path: "Tests/Core/DHCPTests", swiftSettings: standard),
     .testTarget(
         name: "ExchangeTests",
-        dependencies: ["Exchange", "Publishing", "Releases", "Wire", nioCore, nioPosix, logging],
+        dependencies: ["Exchange", "SharedLoop", "Publishing", "Releases", "Wire", nioCore, nioPosix, logging],
         path: "Tests/Platform/ExchangeTests",
         swiftSettings: standard),
     .testTarget(

@@ -47,11 +47,11 @@ def _copy(process: int, descriptor: int) -> int:
 
 
 class StandingStill:
-    """A daemon's thread of this name does not run in a `with` statement, and all others do."""
+    """A daemon's thread of this name or ID does not run in a `with` statement, and all others do."""
 
-    def __init__(self, node: Node, name: str):
+    def __init__(self, node: Node, name: str | int):
         self._node = node
-        self._thread = thread_called(node.pid, name)
+        self._thread = name if isinstance(name, int) else thread_called(node.pid, name)
 
     def __enter__(self) -> "StandingStill":
         ptrace(SEIZE, self._thread)

@@ -32,9 +32,12 @@ def ptrace(request: int, thread: int, address: int = 0, data: object = None) -> 
 def thread_called(pid: int, name: str) -> int:
     """The number of the thread of this name."""
     for task in os.listdir(f"/proc/{pid}/task"):
-        with open(f"/proc/{pid}/task/{task}/comm", encoding="utf-8") as file:
-            if file.read().strip() == name:
-                return int(task)
+        try:
+            with open(f"/proc/{pid}/task/{task}/comm", encoding="utf-8") as file:
+                if file.read().strip() == name:
+                    return int(task)
+        except (FileNotFoundError, ProcessLookupError):  # it has ended
+            continue
     raise LookupError(f"process {pid} has no thread called {name}")
 
 

@@ -1,11 +1,11 @@
 """A stranger on the network has the floating address: it is left alone, and people are told."""
 
-import os
 import time
 
 import pytest
 
 from lab import FLOATING, Lab
+from spinning import thread_called
 from strangers import Announcements, Noise, Stranger
 
 FLOATING6 = "fd77::250"
@@ -162,12 +162,9 @@ def test_a_busy_network_does_not_wake_the_node_thread(single):
     single.wait_formed()
 
     def switches() -> int:
-        for task in os.listdir(f"/proc/{node.pid}/task"):
-            with open(f"/proc/{node.pid}/task/{task}/status", encoding="ascii") as file:
-                fields = dict(line.split(":", 1) for line in file if ":" in line)
-            if fields["Name"].strip() == "bramble-node":
-                return int(fields["voluntary_ctxt_switches"])
-        raise AssertionError("there is no node thread")
+        with open(f"/proc/{node.pid}/task/{thread_called(node.pid, 'bramble-node')}/status", encoding="ascii") as file:
+            fields = dict(line.split(":", 1) for line in file if ":" in line)
+        return int(fields["voluntary_ctxt_switches"])
 
     stranger = Stranger(single)
 

@@ -1,7 +1,5 @@
 """One thread of a daemon stands still, as in a call that the kernel does not finish, and the others go on."""
 
-import signal
-
 import pytest
 
 from lab import FLOATING, Lab
@@ -45,19 +43,3 @@ def test_a_lost_address_is_noticed_although_the_interfaces_cannot_be_listed():
             with StandingStill(node, "bramble-node"):
                 ip_batch(node.namespace, "address add 192.0.2.1/24 dev eth0", f"address flush dev eth0 to {FLOATING}")
             lab.wait_until(lambda: says_that_the_kernel_is_late(node), "it gives up the address", timeout=20)
-
-
-def test_a_stop_does_not_wait_for_a_stuck_thread_without_end(formed):
-    lab, leader = formed
-    with StandingStill(leader, "bramble-network") as network, StandingStill(leader, "bramble-lights") as lights:
-        leader.signal(signal.SIGTERM)
-        lab.wait_until(lambda: [network.has_ended(), lights.has_ended()] == [True, True], "it has ended", timeout=30)
-        assert leader.process.returncode == 0
-        lab.wait_until(lambda: len(lab.holders()) == 1, "another has the address")
-
-
-def test_a_leader_that_answers_no_requests_leads_as_before(formed):
-    lab, leader = formed
-    with StandingStill(leader, "bramble-desk"):
-        lab.stays_true(lambda: lab.holders() == [leader], "it leads as before", seconds=2)
-    assert leader.status().states[FLOATING] == "active"

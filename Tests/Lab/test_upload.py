@@ -29,7 +29,7 @@ def threads(node: Node) -> list[str]:
         try:
             with open(f"/proc/{node.pid}/task/{thread}/comm", encoding="utf-8") as file:
                 found.append(file.read().strip())
-        except FileNotFoundError:
+        except (FileNotFoundError, ProcessLookupError):
             pass
     return found
 

@@ -3,7 +3,7 @@ internal import LinuxPlatform
 internal import Settings
 internal import Wire
 
-/// Serves the control socket and notifies systemd, on its own thread. Parsing requests, encoding reports and waiting
+/// Serves the control socket and notifies systemd, in a `Worker`. Parsing requests, encoding reports and waiting
 /// for slow readers take milliseconds, which must not delay an advertisement.
 ///
 /// `OperationRouter` passes the requests on. Status reports are built here, from the state that the node thread
@@ -25,17 +25,18 @@ final class ControlSocketHandler: Sendable {
 
     private let inbox: Inbox<PendingOutput>
 
-    /// How long `close` waits for the thread. It takes this long only if systemd hangs.
+    /// How long `close` waits for the worker. It takes this long only if systemd hangs.
     private static let stopTimeout = Duration.seconds(1)
 
-    /// Binds the control socket and starts the thread.
+    /// Binds the control socket and starts the worker.
     init(_ setup: NodeSetup) throws(SystemError) {
         let inbox = try Inbox(PendingOutput())
         self.inbox = inbox
         let worker = ControlSocketWorker(
             inbox, try ControlServer(path: setup.configuration.node.controlSocket), try Poller(), setup)
-        try worker.registerDescriptors()
-        _ = try NamedThread(name: "bramble-desk") { worker.run() }
+        let descriptor = try worker.registerDescriptors()
+        try Worker(name: "bramble-desk", watching: descriptor) { worker.step() }
+        setup.daemonState.control.setHandler { call in inbox.post { $0.calls.append(call) } }
     }
 
     deinit { inbox.post { $0.isClosing = true } }
@@ -53,7 +54,7 @@ final class ControlSocketHandler: Sendable {
     }
 }
 
-/// The event loop of `ControlSocketHandler`. Confined to its thread.
+/// The event loop of `ControlSocketHandler`.
 private final class ControlSocketWorker {
     private let inbox: Inbox<ControlSocketHandler.PendingOutput>
     /// Set to nil on exit, because the socket path must be free before the exit is signalled.
@@ -84,33 +85,36 @@ private final class ControlSocketWorker {
         parser = OperationParser(setup.daemonState.control.operations)
     }
 
-    func registerDescriptors() throws(SystemError) {
+    /// Returns the descriptor that is readable when a step is due.
+    func registerDescriptors() throws(SystemError) -> Int32 {
         try poller.add(inbox.wakeUp.descriptor, token: Self.inboxToken)
         try server?.register(with: poller)
+        return poller.descriptor
     }
 
-    func run() {
-        setup.daemonState.control.setHandler { [inbox] call in inbox.post { $0.calls.append(call) } }
-        while true {
-            let next = [server?.nextDeadline, nextStatusCheck].compactMap { $0 }.min()
-            guard let ready = try? poller.wait(until: next) else { break }
-            inbox.wakeUp.clear()
-            let pending = inbox.withLock { pending in
-                defer { (pending.responses, pending.calls, pending.notifications) = ([], [], []) }
-                return pending
-            }
-            for response in pending.responses { dispatch(sendReply(for: response)) }
-            for call in pending.calls {
-                lastCallID += 1
-                callbacks[lastCallID] = call.respond
-                submit(call.request, from: call.caller, on: lastCallID)
-            }
-            for notification in pending.notifications { Systemd.notify(notification) }
-            if pending.isClosing { break }
-            for event in ready where event.token != Self.inboxToken { dispatch(server?.handle(event, poller: poller)) }
-            server?.resumeAccepting(with: poller, at: MonotonicClock.now())
-            updateSystemdStatus(at: MonotonicClock.now())
+    func step() -> Worker.Next {
+        guard let ready = try? poller.wait(until: .zero) else { return finish() }
+        inbox.wakeUp.clear()
+        let pending = inbox.withLock { pending in
+            defer { (pending.responses, pending.calls, pending.notifications) = ([], [], []) }
+            return pending
         }
+        for response in pending.responses { dispatch(sendReply(for: response)) }
+        for call in pending.calls {
+            lastCallID += 1
+            callbacks[lastCallID] = call.respond
+            submit(call.request, from: call.caller, on: lastCallID)
+        }
+        for notification in pending.notifications { Systemd.notify(notification) }
+        if pending.isClosing { return finish() }
+        for event in ready where event.token != Self.inboxToken { dispatch(server?.handle(event, poller: poller)) }
+        server?.resumeAccepting(with: poller, at: MonotonicClock.now())
+        updateSystemdStatus(at: MonotonicClock.now())
+        return .wait(until: [server?.nextDeadline, nextStatusCheck].compactMap { $0 }.min())
+    }
+
+    /// Answers the requests that still wait, and releases the socket.
+    private func finish() -> Worker.Next {
         for (connection, request) in settingsRequests {
             _ = send(SettingsCommandService.interruptedReply(to: request), to: connection)
         }
@@ -120,6 +124,7 @@ private final class ControlSocketWorker {
         }
         server = nil
         inbox.markStopped()
+        return .stop
     }
 
     /// Parses a request and passes it on. An invalid line gets an error reply immediately.

@@ -16,7 +16,7 @@ struct NodeCommands {
     static let routes: [OperationRoute] = nodes + keys + releases + credentials
 
     private static let nodes: [OperationRoute] = [
-        // `ControlSocketHandler` builds the report on its own thread.
+        // `ControlSocketHandler` builds the report in its worker.
         .onNodeThread(GetStatus.self) { node, _ in
             node.driver.publishState(at: node.now)
             return .success()

@@ -69,6 +69,8 @@ final class SelfCheckLoop: ThreadService {
             var nextRead = Instant.zero
             var floating: [IPAddress] = []
             while true {
+                // The watchdog is fed by a worker, also while others hang on the card.
+                Worker.replenishPool()
                 let now = MonotonicClock.now()
                 if nextRead <= now, probe?.startRead() == true {
                     nextRead = now.advanced(by: Self.interval)

@@ -5,7 +5,7 @@ internal import Releases
 internal import Synchronization
 internal import Wire
 
-/// Checks that the object store's disk is readable, on its own thread, because a failing SD card can block a read
+/// Checks that the object store's disk is readable, in a `Worker`, because a failing SD card can block a read
 /// indefinitely. Callers never wait: an overdue read is itself a result.
 final class StoreProbe: Sendable {
     private struct State {
@@ -29,12 +29,12 @@ final class StoreProbe: Sendable {
     /// Signalled whenever a read finishes.
     let readFinished: EventFD
 
-    /// Starts the thread. `read` returns its error, or nil on success. `directory` is checked for ``isWritable``.
+    /// Starts the worker. `read` returns its error, or nil on success. `directory` is checked for ``isWritable``.
     init(directory: String? = nil, read: @escaping @Sendable () -> StoreError?) throws(SystemError) {
         (self.directory, self.read) = (directory, read)
         readRequested = try EventFD()
         readFinished = try EventFD()
-        _ = try NamedThread(name: "bramble-card") { [self] in threadMain() }
+        try Worker(name: "bramble-card", watching: readRequested.descriptor) { [self] in readIfRequested() }
     }
 
     /// Creates a probe that reads from this store. Each read also calls `inspect`, which may wait for the same disk.
@@ -80,7 +80,7 @@ final class StoreProbe: Sendable {
         isSlow(at: now) || state.withLock { $0.problem }?.isOutOfDescriptors == false
     }
 
-    /// Tells the thread to exit after the read in progress, without waiting for it.
+    /// Tells the worker to stop after the read in progress, without waiting for it.
     func stop() {
         state.withLock { $0.isStopping = true }
         readRequested.signal()
@@ -91,20 +91,18 @@ final class StoreProbe: Sendable {
         + "This node serves the site again as soon as the card answers. If this happens often, check `dmesg` and "
         + "replace the card."
 
-    private func threadMain() {
-        while readRequested.wait(until: Instant(nanoseconds: .max)) {
-            guard readRequested.clear() else { continue }
-            let isStopping = state.withLock { $0.isStopping }
-            if isStopping { return }
-            let problem = read()
-            let isWritable = directory.map {
-                access($0, W_OK) == 0 && Directory.freeBytes(in: $0) ?? .max >= Self.minFreeBytes
-            }
-            state.withLock {
-                $0.readStartedAt = nil
-                ($0.problem, $0.isWritable) = (problem, isWritable ?? true)
-            }
-            readFinished.signal()
+    private func readIfRequested() -> Worker.Next {
+        guard readRequested.clear() else { return .wait(until: nil) }
+        if state.withLock({ $0.isStopping }) { return .stop }
+        let problem = read()
+        let isWritable = directory.map {
+            access($0, W_OK) == 0 && Directory.freeBytes(in: $0) ?? .max >= Self.minFreeBytes
         }
+        state.withLock {
+            $0.readStartedAt = nil
+            ($0.problem, $0.isWritable) = (problem, isWritable ?? true)
+        }
+        readFinished.signal()
+        return .wait(until: nil)
     }
 }

@@ -1,3 +1,4 @@
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Logging
 internal import Membership
@@ -7,9 +8,9 @@ internal import Settings
 internal import Synchronization
 internal import Wire
 
-/// Writes the node's state files on its own thread: peers, keys, lease, pairing, shared records, drain state, events
+/// Writes the node's state files in a `Worker`: peers, keys, lease, pairing, shared records, drain state, events
 /// and identity. An SD card may take a second to sync, which is too long for the node thread to wait.
-final class NodeFileWriter: ThreadService {
+final class NodeFileWriter: Service {
     private let files: NodeFiles
     private let logger: Logger
     private let pending = Mutex(PendingWrites())
@@ -131,25 +132,22 @@ final class NodeFileWriter: ThreadService {
         wakeUp.signal()
     }
 
-    let threadName = "bramble-files"
-
-    func run() async throws { try await runThreadOnDisk() }
-
-    func requestStop() { enqueue { $0.isStopping = true } }
-
-    func threadMain() {
+    func run() async throws {
         var maintenance = StateMaintenance(files, onRepair: onRepair)
-        while true {
-            maintenance.refillReserve()
-            _ = wakeUp.wait(until: maintenance.nextDeadline)
+        let worker = try Worker(name: "bramble-files", watching: wakeUp.descriptor) { [self] in
             wakeUp.clear()
             let isStopping = flush()
             maintenance.repairIfDue(isStopping: isStopping)
-            if isStopping { return }
+            if isStopping { return .stop }
+            maintenance.refillReserve()
+            return .wait(until: maintenance.nextDeadline)
         }
+        try? await gracefulShutdown()
+        enqueue { $0.isStopping = true }
+        await worker.exitedOrAbandoned()
     }
 
-    /// Performs all queued writes. Returns whether the thread should exit.
+    /// Performs all queued writes. Returns whether the worker should stop.
     func flush() -> Bool {
         let batch = pending.withLock { queued in
             defer { queued = PendingWrites(isStopping: queued.isStopping) }

@@ -3,7 +3,7 @@ internal import Settings
 internal import Wire
 
 /// Schedules the repairs of the state files and the refills of the reserve. It runs between the writes of
-/// `NodeFileWriter`, on that thread.
+/// `NodeFileWriter`, in that worker.
 struct StateMaintenance {
     /// How often the files are checked, so that one copy is repaired before the other is damaged too.
     private static let repairInterval = Duration.seconds(60)

@@ -1,4 +1,3 @@
-internal import FeatureKit
 internal import LinuxPlatform
 internal import ServiceLifecycle
 
@@ -32,14 +31,4 @@ extension ThreadService {
 
 extension ThreadService where ThreadResult == Void {
     func run() async throws { try await runThread() }
-
-    /// Like `runThread()`, but shutdown waits only briefly, because the thread may hang on the disk.
-    func runThreadOnDisk() async throws {
-        try await NamedThread<Void>.runOnDisk(name: threadName) {
-            threadMain()
-        } stop: {
-            try? await gracefulShutdown()
-            requestStop()
-        }
-    }
 }

@@ -8,9 +8,9 @@ internal import Synchronization
 internal import WebServer
 internal import Wire
 
-/// Writes the access log to a file or the journal, on its own thread. Writes are batched every few seconds to reduce SD
+/// Writes the access log to a file or the journal, in a `Worker`. Writes are batched every few seconds to reduce SD
 /// card wear. An entry is written with the settings that were in force when it was queued.
-final class AccessLog: ThreadService {
+final class AccessLog: Service {
     /// Where and how entries are written.
     private struct Target: Equatable {
         /// The path of the log file, or "journal" for standard error, which systemd forwards to the journal.
@@ -47,8 +47,6 @@ final class AccessLog: ThreadService {
     private let logger: Logger
     private let queue: Mutex<Queue>
     private let wakeUp: EventFD
-    /// Whether the log has ever been on. Until then there is no thread.
-    private let isNeeded: LatestValue<Bool>
 
     /// The maximum number of queued entries: a few megabytes.
     private static let capacity = 10_000
@@ -57,7 +55,7 @@ final class AccessLog: ThreadService {
     init(_ http: Configuration.HTTP, daemonState: DaemonState, logger: Logger) throws(SystemError) {
         queue = Mutex(Queue(target: Target(http)))
         (self.daemonState, self.logger) = (daemonState, logger)
-        (wakeUp, isNeeded) = (try EventFD(), LatestValue(http.hasAccessLog))
+        wakeUp = try EventFD()
     }
 
     /// Queues an entry. Never waits for the disk.
@@ -74,35 +72,32 @@ final class AccessLog: ThreadService {
         if isFirst { wakeUp.signal() }
     }
 
-    let threadName = "bramble-access"
-
     func run() async throws {
-        await cancelWhenGracefulShutdown { _ = await self.isNeeded.values().contains(true) }
-        if isNeeded.value { try await runThreadOnDisk() }
-    }
-
-    func requestStop() {
+        let worker = try Worker(name: "bramble-access", watching: wakeUp.descriptor) { [self] in
+            // Only the first entry of a batch signals.
+            if wakeUp.clear(), !queue.withLock({ $0.isStopping }) {
+                return .wait(until: MonotonicClock.now().advanced(by: Self.flushInterval))
+            }
+            return flush() ? .stop : .wait(until: nil)
+        }
+        try? await gracefulShutdown()
         queue.withLock { $0.isStopping = true }
         wakeUp.signal()
+        await worker.exitedOrAbandoned()
     }
 
-    func threadMain() {
-        while true {
-            _ = wakeUp.wait(until: Instant(nanoseconds: .max))
-            wakeUp.clear()
-            if !queue.withLock({ $0.isStopping }) {
-                _ = wakeUp.wait(until: MonotonicClock.now().advanced(by: Self.flushInterval))
-            }
-            let pending = queue.withLock { queue in
-                defer { queue = Queue(target: queue.target, isStopping: queue.isStopping) }
-                return queue
-            }
-            if pending.droppedCount > 0 {
-                logger.warning("\(pending.droppedCount) requests are missing in the access log: there were too many")
-            }
-            for (target, entries) in pending.batches { report(write(entries, to: target), of: target) }
-            if pending.isStopping { return }
+    /// Writes the queued entries. Returns whether the worker should stop.
+    @discardableResult
+    func flush() -> Bool {
+        let pending = queue.withLock { queue in
+            defer { queue = Queue(target: queue.target, isStopping: queue.isStopping) }
+            return queue
         }
+        if pending.droppedCount > 0 {
+            logger.warning("\(pending.droppedCount) requests are missing in the access log: there were too many")
+        }
+        for (target, entries) in pending.batches { report(write(entries, to: target), of: target) }
+        return pending.isStopping
     }
 
     /// Publishes the result of a write, unless the settings have changed since, and logs a new problem.
@@ -152,7 +147,6 @@ extension AccessLog: SettingsSubscriber {
             if queue.target?.destination != target?.destination { daemonState.update { $0.accessLogProblem = nil } }
             queue.target = target
         }
-        if target != nil { isNeeded.publish(true) }
     }
 }
 

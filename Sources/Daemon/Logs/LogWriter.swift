@@ -5,7 +5,7 @@ internal import Settings
 internal import Synchronization
 internal import Wire
 
-/// Writes the log on its own thread, so that a blocked journal or pipe can't stall callers such as the node thread.
+/// Writes the log in a `Worker`, so that a blocked journal or pipe can't stall callers such as the node thread.
 ///
 /// Lines are written in order. While the queue is full, new lines are dropped and replaced by one that says how many.
 final class LogWriter: Sendable {
@@ -41,13 +41,14 @@ final class LogWriter: Sendable {
     private let wakeUp: EventFD
     private let stopped: EventFD
 
-    /// Starts the thread. The caller keeps ownership of the descriptor.
+    /// Starts the worker. The caller keeps ownership of the descriptor.
     init(descriptor: Int32 = STDERR_FILENO, capacity: Int = defaultCapacity) throws(SystemError) {
         self.capacity = capacity
         self.descriptor = descriptor
         wakeUp = try EventFD()
         stopped = try EventFD()
-        _ = try NamedThread(name: "bramble-log") { [self] in threadMain() }
+        var lostCount = 0
+        try Worker(name: "bramble-log", watching: wakeUp.descriptor) { [self] in flush(lostCount: &lostCount) }
     }
 
     /// Queues an entry. Never blocks.
@@ -63,35 +64,32 @@ final class LogWriter: Sendable {
         wakeUp.signal()
     }
 
-    /// Flushes the queue and stops the thread, waiting at most `timeout`.
+    /// Flushes the queue and stops the worker, waiting at most `timeout`.
     func finish(within timeout: Duration = flushTimeout) {
         queue.withLock { $0.isStopping = true }
         wakeUp.signal()
         _ = stopped.wait(until: MonotonicClock.now().advanced(by: timeout))
     }
 
-    // MARK: On the thread
+    // MARK: In the worker
 
-    private func threadMain() {
-        var lostCount = 0
-        while true {
-            _ = wakeUp.wait(until: Instant(nanoseconds: .max))
-            wakeUp.clear()
-            let batch = queue.withLock { queue in
-                defer { (queue.entries, queue.droppedCount) = ([], 0) }
-                return queue
-            }
-            for entry in batch.entries { history.add(entry.text, level: entry.level, at: entry.instant) }
-            // Write line by line, so that a full disk loses as few lines as possible.
-            for entry in batch.entries {
-                if lostCount > 0, write(Self.droppedLinesEntry(count: lostCount)) { lostCount = 0 }
-                if lostCount > 0 || !write(entry) { lostCount += 1 }
-            }
-            lostCount += batch.droppedCount
-            if lostCount > 0, write(Self.droppedLinesEntry(count: lostCount)) { lostCount = 0 }
-            if batch.isStopping { break }
+    private func flush(lostCount: inout Int) -> Worker.Next {
+        wakeUp.clear()
+        let batch = queue.withLock { queue in
+            defer { (queue.entries, queue.droppedCount) = ([], 0) }
+            return queue
         }
+        for entry in batch.entries { history.add(entry.text, level: entry.level, at: entry.instant) }
+        // Write line by line, so that a full disk loses as few lines as possible.
+        for entry in batch.entries {
+            if lostCount > 0, write(Self.droppedLinesEntry(count: lostCount)) { lostCount = 0 }
+            if lostCount > 0 || !write(entry) { lostCount += 1 }
+        }
+        lostCount += batch.droppedCount
+        if lostCount > 0, write(Self.droppedLinesEntry(count: lostCount)) { lostCount = 0 }
+        guard batch.isStopping else { return .wait(until: nil) }
         stopped.signal()
+        return .stop
     }
 
     /// Returns the entry that replaces dropped lines.

@@ -1,14 +1,16 @@
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Logging
 internal import Publishing
 internal import Releases
+internal import ServiceLifecycle
 internal import Wire
 
 /// Stages and activates the releases that the cluster agrees on, and garbage-collects old ones.
 ///
-/// It has its own thread: an import can take minutes and a disk sync a second, and neither clients nor the node thread
+/// It is a `Worker`: an import can take minutes and a disk sync a second, and neither clients nor the node thread
 /// can wait that long.
-final class ReleaseActivator: ThreadService {
+final class ReleaseActivator: Service {
     private struct PendingWork: Sendable {
         var releaseToActivate: PublishedRelease?
         /// A release that was fetched from other nodes.
@@ -22,13 +24,16 @@ final class ReleaseActivator: ThreadService {
         var isStopping = false
     }
 
+    private struct PendingCollection {
+        var at: Instant
+        var unlisted: [ReleaseID] = []
+    }
+
     private let inbox: Inbox<PendingWork>
     let releaseManager: ReleaseManager
     private let mailbox: Mailbox
     private let legacyHistory: [ReleaseID]
     private let logger: Logger
-
-    let threadName = "bramble-site"
 
     /// The delay between a change and garbage collection, so that a quick second change does not wait for it.
     private static let gcDelay = Duration.seconds(3)
@@ -73,44 +78,51 @@ final class ReleaseActivator: ThreadService {
     }
 
     /// Shutdown waits only briefly: a failing SD card can block a read for minutes, and the store is crash-safe.
-    func run() async throws { try await runThreadOnDisk() }
+    func run() async throws {
+        var collection: PendingCollection?
+        let worker = try Worker(name: "bramble-site", watching: inbox.wakeUp.descriptor) { [self] in
+            collection = step(collection ?? start())
+            return collection.map { .wait(until: $0.at) } ?? .stop
+        }
+        try? await gracefulShutdown()
+        inbox.post { $0.isStopping = true }
+        await worker.exitedOrAbandoned()
+    }
 
-    func requestStop() { inbox.post { $0.isStopping = true } }
-
-    func threadMain() {
+    /// Returns the first collection, which cleans up after the previous run.
+    private func start() -> PendingCollection {
         adoptLegacyReleases()
         reportIntactReleases()
-        // The first collection cleans up after the previous run.
-        var (nextGCAt, unlisted): (Instant, [ReleaseID]) = (MonotonicClock.now().advanced(by: Self.gcDelay), [])
-        while true {
-            _ = inbox.wakeUp.wait(until: nextGCAt)
-            if nextGCAt <= MonotonicClock.now() {
-                let isDone = collectGarbage(removing: unlisted)
-                nextGCAt = MonotonicClock.now().advanced(by: isDone ? Self.gcInterval : Self.gcRetryDelay)
-                if isDone { unlisted = [] }
-            }
-            inbox.wakeUp.clear()
-            let work = inbox.withLock { work in
-                defer {
-                    (work.releaseToActivate, work.manifestToStage, work.drafts, work.hosts) = (nil, nil, nil, nil)
-                    (work.unlisted, work.needsGarbageCollection, work.needsScan) = ([], false, false)
-                }
-                return work
-            }
-            if work.isStopping { return }
-            if let manifest = work.manifestToStage { performStaging(manifest) }
-            if let release = work.releaseToActivate { performActivation(release) }
-            if work.hosts.map({ releaseManager.serveHosts($0) }) == false || work.needsScan {
-                _ = releaseManager.scanForMissingObjects()
-                reportIntactReleases()
-            }
-            if let drafts = work.drafts { releaseManager.serveDrafts(drafts) }
-            for release in work.unlisted { releaseManager.unpin(release) }
-            unlisted += work.unlisted
-            if work.needsGarbageCollection || work.releaseToActivate != nil {
-                nextGCAt = MonotonicClock.now().advanced(by: Self.gcDelay)
-            }
+        return PendingCollection(at: MonotonicClock.now().advanced(by: Self.gcDelay))
+    }
+
+    /// Does the pending work. Returns the next collection; nil to stop.
+    private func step(_ pending: PendingCollection) -> PendingCollection? {
+        var collection = pending
+        if collection.at <= MonotonicClock.now() {
+            let isDone = collectGarbage(removing: collection.unlisted)
+            collection.at = MonotonicClock.now().advanced(by: isDone ? Self.gcInterval : Self.gcRetryDelay)
+            if isDone { collection.unlisted = [] }
         }
+        inbox.wakeUp.clear()
+        let work = inbox.withLock { work in
+            defer { work = PendingWork(isStopping: work.isStopping) }
+            return work
+        }
+        if work.isStopping { return nil }
+        if let manifest = work.manifestToStage { performStaging(manifest) }
+        if let release = work.releaseToActivate { performActivation(release) }
+        if work.hosts.map({ releaseManager.serveHosts($0) }) == false || work.needsScan {
+            _ = releaseManager.scanForMissingObjects()
+            reportIntactReleases()
+        }
+        if let drafts = work.drafts { releaseManager.serveDrafts(drafts) }
+        for release in work.unlisted { releaseManager.unpin(release) }
+        collection.unlisted += work.unlisted
+        if work.needsGarbageCollection || work.releaseToActivate != nil {
+            collection.at = MonotonicClock.now().advanced(by: Self.gcDelay)
+        }
+        return collection
     }
 
     private func performStaging(_ manifest: Manifest) {

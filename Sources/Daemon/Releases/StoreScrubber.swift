@@ -48,36 +48,35 @@ final class StoreScrubber: Service {
         }
     }
 
-    /// Shutdown does not wait for the thread, because a failing SD card can block a read for minutes.
+    /// Shutdown does not wait for the worker, because a failing SD card can block a read for minutes.
     func run() async throws {
-        _ = try NamedThread(name: "bramble-inspect") { self.runScrubLoop() }
+        // Start at a random shard, so that a node that restarts daily still covers all of them.
+        var next = (shard: UInt8.random(in: .min ... .max), at: MonotonicClock.now().advanced(by: Self.shardInterval))
+        try Worker(name: "bramble-inspect", watching: inbox.wakeUp.descriptor, isBackground: true) { [self] in
+            scrub(&next)
+        }
         try? await gracefulShutdown()
         inbox.post { $0.isStopping = true }
     }
 
-    private func runScrubLoop() {
-        // On Linux, this lowers the priority of the calling thread only.
-        _ = setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, 19)
-        // Start at a random shard, so that a node that restarts daily still covers all of them.
-        var next = (shard: UInt8.random(in: .min ... .max), at: MonotonicClock.now().advanced(by: Self.shardInterval))
-        while true {
-            _ = inbox.wakeUp.wait(until: next.at)
-            inbox.wakeUp.clear()
-            let (broken, unverified) = inbox.withLock { work in
-                defer { (work.broken, work.unverified) = ([], []) }
-                return (work.broken, work.unverified)
-            }
-            verifyObjects(in: broken)
-            verifyObjects(in: unverified)
-            if inbox.withLock({ $0.isStopping }) { return }
-            // Throttle, so that repeated requests for a lost file cannot monopolize the disk.
-            if !broken.isEmpty { usleep(Self.throttle.pauseMicroseconds) }
-            guard next.at <= MonotonicClock.now() else { continue }
+    private func scrub(_ next: inout (shard: UInt8, at: Instant)) -> Worker.Next {
+        inbox.wakeUp.clear()
+        let (broken, unverified) = inbox.withLock { work in
+            defer { (work.broken, work.unverified) = ([], []) }
+            return (work.broken, work.unverified)
+        }
+        verifyObjects(in: broken)
+        verifyObjects(in: unverified)
+        if inbox.withLock({ $0.isStopping }) { return .stop }
+        // Throttle, so that repeated requests for a lost file cannot monopolize the disk.
+        if !broken.isEmpty { usleep(Self.throttle.pauseMicroseconds) }
+        if next.at <= MonotonicClock.now() {
             verifyObjects(in: (try? releaseManager.store.objects(inShard: next.shard)) ?? [])
             // Deleted objects do not appear in any shard, so check the manifests once per pass.
             if next.shard == 0 { reportMissingObjects() }
             next = (next.shard &+ 1, MonotonicClock.now().advanced(by: Self.shardInterval))
         }
+        return .wait(until: next.at)
     }
 
     /// Checks the objects' hashes at the throttled rate, and reports damaged ones.

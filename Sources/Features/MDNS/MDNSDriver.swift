@@ -35,10 +35,12 @@ struct MDNSDriver {
     }
 
     /// Updates the poller's interest in the D-Bus socket, and returns when `reconcile` is due if no event arrives.
-    mutating func prepareToWait() throws(SystemError) -> Instant? {
+    mutating func prepareToWait() -> Instant? {
         if let client, client.interest != interest {
             interest = client.interest
-            try poller.modify(client.descriptor, token: Self.busToken, for: interest)
+            do { try poller.modify(client.descriptor, token: Self.busToken, for: interest) } catch {
+                handleFailure(.noBus("\(error)"))
+            }
         }
         let deadlines = [client?.deadline, stateMachine.nextDeadline(after: lastPolledAt)]
         return deadlines.compactMap { $0 }.min()

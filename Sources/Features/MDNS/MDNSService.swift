@@ -9,7 +9,7 @@ internal import Settings
 internal import Synchronization
 internal import Wire
 
-/// Publishes the cluster's `.local` name through Avahi. It runs on its own thread, so that the node thread never blocks
+/// Publishes the cluster's `.local` name through Avahi. It is a `Worker`, so that the node thread never blocks
 /// on D-Bus.
 ///
 /// If D-Bus or Avahi fails, the node runs without the name and retries.
@@ -20,18 +20,19 @@ final class MDNSService: Job, NodeObserver, LocalNamePublisher {
         /// The website's port.
         var port: UInt16 = 0
         var desired = MDNSDesiredState()
+        var isStopping = false
     }
 
     private let logger: Logger
     private let inputs = Mutex(Inputs())
     /// The name and its status; nil if none is published.
     let current = Mutex<(name: String, status: MDNSStatus)?>(nil)
-    private let thread = JobThread(name: "bramble-names")
+    private let wakeUp = Result { try EventFD() }
 
     init(_ configuration: Configuration, logger: Logger) {
         self.logger = logger
         apply(configuration)
-        // The control socket can answer before the thread has started.
+        // The control socket can answer before the worker has started.
         current.withLock { $0 = configuration.floating.publishedName.map { ("\($0).local", .starting) } }
     }
 
@@ -41,7 +42,6 @@ final class MDNSService: Job, NodeObserver, LocalNamePublisher {
     private func apply(_ configuration: Configuration) {
         let label = configuration.floating.publishedName
         update { ($0.label, $0.port) = (label, configuration.http.port) }
-        if label != nil { thread.enable() }
     }
 
     /// Points the name at the addresses held here, on their base interfaces. IPv6 link-local addresses are omitted,
@@ -61,35 +61,36 @@ final class MDNSService: Job, NodeObserver, LocalNamePublisher {
         update { $0.desired = desired }
     }
 
-    /// Wakes the thread if the inputs change. Never blocks.
+    /// Wakes the worker if the inputs change. Never blocks.
     private func update(_ change: (inout Inputs) -> Void) {
         let isNew = inputs.withLock { inputs in
             let old = inputs
             change(&inputs)
             return inputs != old
         }
-        if isNew { thread.wake() }
+        if isNew { try? wakeUp.get().signal() }
     }
 
-    func run() async throws { try await thread.run { try self.threadMain(wakeUp: $0) } }
-
-    private func threadMain(wakeUp: EventFD) throws {
-        let poller = try Poller()
+    func run() async throws {
+        let (wakeUp, poller) = (try wakeUp.get(), try Poller())
         try poller.add(wakeUp.descriptor, token: .init(0))
         var driver: MDNSDriver?
-        while true {
+        let worker = try Worker(name: "bramble-names", watching: poller.descriptor) { [self] in
             wakeUp.clear()
             let inputs = inputs.withLock { $0 }
             // Avahi withdraws all records when the connection closes.
-            if thread.isStopping { return }
+            if inputs.isStopping { return .stop }
             if driver?.stateMachine.label != inputs.label || driver?.stateMachine.port != inputs.port {
                 driver = inputs.label.map { makeDriver($0, port: inputs.port, poller) }
             }
             driver?.reconcile(inputs.desired)
             let status = driver.map { ($0.stateMachine.name, $0.stateMachine.status) }
             current.withLock { $0 = status }
-            _ = try poller.wait(until: driver?.prepareToWait())
+            return .wait(until: driver?.prepareToWait())
         }
+        while await sleepUnlessCancelled(.seconds(86400)) {}
+        update { $0.isStopping = true }
+        await worker.exitedOrAbandoned()
     }
 
     private func makeDriver(_ label: String, port: UInt16, _ poller: Poller) -> MDNSDriver {

@@ -4,6 +4,7 @@ internal import NIOHTTP1
 internal import NIOPosix
 internal import NIOSSL
 package import Outside
+internal import SharedLoop
 package import Wire
 
 /// One GET over a new connection, which returns the response head and the names in the server's certificate.
@@ -122,7 +123,7 @@ package struct VisitRequest: Hashable, Sendable {
             return .unreachable
         }
         let (outcomes, continuation) = AsyncStream.makeStream(of: Outcome.self)
-        ClientBootstrap(group: OutsideThread.eventLoops).connectTimeout(connectTimeout).connect(to: target)
+        ClientBootstrap(group: SharedLoop.group).connectTimeout(connectTimeout).connect(to: target)
             .whenComplete { result in
                 switch result {
                 // The future completes before `channelActive`, which would start a second TLS handshake.

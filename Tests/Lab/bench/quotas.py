@@ -40,7 +40,8 @@ def quota(name: str, pid: int) -> Iterator[None]:
     try:
         # Threads with real-time priority may not be in such a group.
         for thread in os.listdir(f"/proc/{pid}/task"):
-            os.sched_setscheduler(int(thread), os.SCHED_OTHER, os.sched_param(0))
+            with contextlib.suppress(ProcessLookupError):
+                os.sched_setscheduler(int(thread), os.SCHED_OTHER, os.sched_param(0))
         os.mkdir(folder)
         for file, value in {**limits, "cgroup.procs": pid}.items():
             with open(os.path.join(folder, file), "w", encoding="ascii") as setting:

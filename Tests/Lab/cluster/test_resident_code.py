@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 from node import BRAMBLE, PROJECT
+from spinning import thread_called
 
 pytestmark = pytest.mark.skipif("/debug/" in BRAMBLE, reason="only the release build orders its functions")
 
@@ -19,15 +20,14 @@ def resident_code(node):
     return sum(map(int, sizes)) / 1024
 
 
+def major_faults(task):
+    return int(Path(f"/proc/{task}/stat").read_text().rpartition(")")[2].split()[9])
+
+
 def disk_reads(node):
-    """The major page faults of the threads that take over an address."""
-    faults = {}
-    for name, rest in (
-        re.fullmatch(r"\d+ \((.*)\) (.*)\n", file.read_text()).groups()
-        for file in Path(f"/proc/{node.pid}/task").glob("*/stat")
-    ):
-        faults[name] = int(rest.split()[9])
-    return faults["bramble-node"] + faults["bramble-network"], faults["bramble-desk"]
+    """The major page faults of the threads that take over an address, and of the whole daemon."""
+    threads = (thread_called(node.pid, name) for name in ("bramble-node", "bramble-network"))
+    return sum(major_faults(f"{node.pid}/task/{thread}") for thread in threads), major_faults(node.pid)
 
 
 @pytest.fixture

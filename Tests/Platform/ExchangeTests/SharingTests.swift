@@ -2,6 +2,7 @@ import NIOCore
 import NIOPosix
 import Publishing
 import Releases
+import SharedLoop
 import Testing
 import Wire
 
@@ -55,7 +56,7 @@ struct SharingTests {
         let manifest = try publisher.publish(files)
         try await running([publisher, idle]) {
             // A socket of this test's own that ends every connection at once.
-            let mock = try await ServerBootstrap(group: ExchangeThreads.network)
+            let mock = try await ServerBootstrap(group: SharedLoop.group)
                 .childChannelInitializer { $0.close() }
                 .bind(host: "127.0.0.1", port: 0).get()
             let port = try #require(mock.localAddress?.port.flatMap(UInt16.init(exactly:)))

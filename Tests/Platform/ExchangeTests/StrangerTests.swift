@@ -1,6 +1,7 @@
 import NIOCore
 import NIOPosix
 import Releases
+import SharedLoop
 import Testing
 import Wire
 
@@ -78,7 +79,7 @@ struct StrangerTests {
 
     private func connect(to node: TestNode) async throws -> any Channel {
         let port = Int(try await node.peer.address.port)
-        return try await ClientBootstrap(group: ExchangeThreads.network).connect(host: "127.0.0.1", port: port).get()
+        return try await ClientBootstrap(group: SharedLoop.group).connect(host: "127.0.0.1", port: port).get()
     }
 
     @Test("many who say nothing don't keep out a node with a key")

@@ -3,13 +3,14 @@ public import HTTPCore
 public import Logging
 internal import NIOCore
 internal import NIOPosix
+internal import SharedLoop
 internal import Synchronization
 public import WebServer
 public import Wire
 
 /// The dashboard's HTTP server.
 ///
-/// It has one event loop of its own, and its handlers run as tasks. Until the first connection there are only the
+/// It uses the shared event loop, and its handlers run as tasks. Until the first connection there are only the
 /// listening sockets: no router, no buffer and no timer.
 public final class DashboardServer: Sendable {
     /// A port to listen on.
@@ -23,7 +24,6 @@ public final class DashboardServer: Sendable {
         public init(_ number: UInt16, usesTLS: Bool) { (self.number, self.usesTLS) = (number, usesTLS) }
     }
 
-    private static let eventLoops = MultiThreadedEventLoopGroup(numberOfThreads: 1)
     /// How long a client may leave sent bytes unread or unacknowledged, in milliseconds.
     private static let sendTimeout = 30_000
     private static let refusalTimeout = TimeAmount.seconds(2)
@@ -110,7 +110,7 @@ public final class DashboardServer: Sendable {
 
     private func bind(_ port: Port) async throws(BindError) -> [any Channel] {
         let sockets = try ListeningSocket.open(addresses, port: port.number, mode: mode)
-        let bootstrap = ServerBootstrap(group: Self.eventLoops)
+        let bootstrap = ServerBootstrap(group: SharedLoop.group)
             .serverChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     try channel.pipeline.syncOperations.addHandler(AcceptBackoffHandler())

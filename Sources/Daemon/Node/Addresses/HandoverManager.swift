@@ -98,7 +98,7 @@ private final class HandoverWorker {
     /// Tries all rules once, on loopback with documentation addresses (RFC 5737). This checks for kernel support and
     /// loads the kernel modules before they are needed.
     private static func makeVerifiedFilter(_ emptyRules: HandoverRules) throws(Nftables.Failure) -> Nftables {
-        let filter = try Nftables()
+        let filter = try Nftables(on: .shared)
         try filter.run(emptyRules.createTableCommand)
         guard let link = HandoverRules.Link.loopback else { return filter }
         var testRules = emptyRules

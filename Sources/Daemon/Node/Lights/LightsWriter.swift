@@ -3,7 +3,7 @@ internal import Logging
 internal import NodeCore
 internal import Wire
 
-/// Writes to the status lights on its own thread, because a write can hang, for example on unresponsive firmware.
+/// Writes to the status lights in a `Worker`, because a write can hang, for example on unresponsive firmware.
 ///
 /// Of the levels that arrive during a write, only the latest is shown.
 final class LightsWriter: Sendable {
@@ -12,7 +12,7 @@ final class LightsWriter: Sendable {
         /// Opens the outputs that replace the current ones.
         var makeOutputs: (@Sendable () -> LightOutputs)?
         var isAvailable = false
-        /// When the current write or open started; nil while the thread is idle.
+        /// When the current write or open started; nil while the worker is idle.
         var busySince: Instant?
         var isStallReported = false
         var isStopping = false
@@ -24,14 +24,18 @@ final class LightsWriter: Sendable {
     /// How long an operation may take before it is reported as stalled, and how long `stop` waits.
     static let timeout = Duration.seconds(1)
 
-    /// Starts the thread. It opens the outputs itself, because opening can hang too.
+    /// Starts the worker. It opens the outputs itself, because opening can hang too.
     init(daemonState: DaemonState, logger: Logger, outputs: @escaping @Sendable () -> LightOutputs) throws(SystemError)
     {
         let inbox = try Inbox(State())
         self.inbox = inbox
         self.daemonState = daemonState
-        _ = try NamedThread(name: "bramble-lights") {
-            LightsWorker(inbox: inbox, daemonState: daemonState, logger: logger).run(outputs)
+        var worker = LightsWorker(inbox: inbox, daemonState: daemonState, logger: logger)
+        var opened: LightOutputs?
+        try Worker(name: "bramble-lights", watching: inbox.wakeUp.descriptor) {
+            var current = opened.take() ?? worker.open(outputs)
+            defer { opened = current }
+            return worker.step(&current)
         }
     }
 
@@ -46,7 +50,7 @@ final class LightsWriter: Sendable {
     /// Requests that the current outputs be turned off and released, and others be used. Never blocks.
     func replaceOutputs(_ outputs: @escaping @Sendable () -> LightOutputs) { inbox.post { $0.makeOutputs = outputs } }
 
-    /// Reports a problem if an operation has stalled. The thread clears the report when the operation finishes.
+    /// Reports a problem if an operation has stalled. The worker clears the report when the operation finishes.
     func reportIfStalled(at now: Instant) {
         inbox.withLock { state in
             guard !state.isStallReported, let since = state.busySince, since.advanced(by: Self.timeout) <= now else {
@@ -64,52 +68,58 @@ final class LightsWriter: Sendable {
     }
 }
 
-/// Executes the requests of `LightsWriter`. Confined to its thread.
+/// Executes the requests of `LightsWriter`.
 private struct LightsWorker {
     let inbox: Inbox<LightsWriter.State>
     let daemonState: DaemonState
     let logger: Logger
+    var shown: LightController.Levels?
 
-    func run(_ makeOutputs: () -> LightOutputs) {
+    mutating func open(_ makeOutputs: () -> LightOutputs) -> LightOutputs {
         markBusy()
-        var outputs = makeOutputs()
+        let outputs = makeOutputs()
         reportOutputChange(outputs)
-        var shown: LightController.Levels?
-        while true {
-            inbox.wakeUp.clear()
-            let state = inbox.withLock { state in
-                defer { state.makeOutputs = nil }
-                return state
-            }
-            if state.isStopping { break }
-            if let makeOutputs = state.makeOutputs {
-                set(.dark, on: &outputs)
-                markBusy()
-                // Release them first, because the new outputs may use the same hardware.
-                outputs.close()
-                outputs = makeOutputs()
-                reportOutputChange(outputs)
-                shown = nil
-            }
-            if let due = outputs.retryAt, due <= MonotonicClock.now() {
-                markBusy()
-                if outputs.openMissing(at: MonotonicClock.now()) {
-                    reportOutputChange(outputs)
-                    // Write the levels again, so that the new output matches the others.
-                    shown = nil
-                } else if markIdle() {
-                    publishStatus(of: outputs)
-                }
-            }
-            if let desired = state.desiredLevels, desired != shown {
-                shown = desired
-                set(desired, on: &outputs)
-            }
-            _ = inbox.wakeUp.wait(until: outputs.retryAt ?? Instant(nanoseconds: .max))
+        shown = nil
+        return outputs
+    }
+
+    mutating func step(_ outputs: inout LightOutputs) -> Worker.Next {
+        inbox.wakeUp.clear()
+        let state = inbox.withLock { state in
+            defer { state.makeOutputs = nil }
+            return state
         }
+        if state.isStopping {
+            close(&outputs)
+            inbox.markStopped()
+            return .stop
+        }
+        if let makeOutputs = state.makeOutputs {
+            // Release them first, because the new outputs may use the same hardware.
+            close(&outputs)
+            outputs = open(makeOutputs)
+        }
+        if let due = outputs.retryAt, due <= MonotonicClock.now() {
+            markBusy()
+            if outputs.openMissing(at: MonotonicClock.now()) {
+                reportOutputChange(outputs)
+                // Write the levels again, so that the new output matches the others.
+                shown = nil
+            } else if markIdle() {
+                publishStatus(of: outputs)
+            }
+        }
+        if let desired = state.desiredLevels, desired != shown {
+            shown = desired
+            set(desired, on: &outputs)
+        }
+        return .wait(until: outputs.retryAt)
+    }
+
+    private func close(_ outputs: inout LightOutputs) {
         set(.dark, on: &outputs)
+        markBusy()
         outputs.close()
-        inbox.markStopped()
     }
 
     private func markBusy() {

@@ -7,7 +7,7 @@ internal import Wire
 
 /// Lists this node's long-lived client connections for its peers, and sends tickle ACKs to the clients of a lost node.
 ///
-/// The lists come from periodic scans of the kernel's tables on a thread of their own, so requests cost nothing extra.
+/// The lists come from periodic scans of the kernel's tables in a `Worker`, so requests cost nothing extra.
 final class ConnectionWatcher: Sendable {
     fileprivate struct Requests: Sendable {
         var addresses: Set<IPAddress> = []
@@ -20,13 +20,12 @@ final class ConnectionWatcher: Sendable {
 
     private let inbox: Inbox<Requests>
 
-    /// Starts the thread.
+    /// Starts the worker.
     init(_ setup: NodeSetup) throws(SystemError) {
         inbox = try Inbox(Requests())
-        _ = try NamedThread(name: "bramble-clients") {
-            [inbox, mailbox = setup.mailbox, state = setup.daemonState, logger = setup.logger] in
-            ConnectionWorker(inbox, mailbox: mailbox, daemonState: state, logger: logger).run()
-        }
+        let worker = ConnectionWorker(
+            inbox, mailbox: setup.mailbox, daemonState: setup.daemonState, logger: setup.logger)
+        try Worker(name: "bramble-clients", watching: inbox.wakeUp.descriptor) { worker.step() }
     }
 
     /// Sets the floating addresses, and the web server's ports.
@@ -39,11 +38,11 @@ final class ConnectionWatcher: Sendable {
     /// Requests tickle ACKs for the clients of these connections.
     func tickle(_ connections: [ClientConnection]) { inbox.post { $0.tickles += connections } }
 
-    /// Tells the thread to exit.
+    /// Tells the worker to stop.
     func stop() { inbox.post { $0.isStopping = true } }
 }
 
-/// Executes the requests of `ConnectionWatcher`. Confined to its thread.
+/// Executes the requests of `ConnectionWatcher`.
 private final class ConnectionWorker {
     private let inbox: Inbox<ConnectionWatcher.Requests>
     private let mailbox: Mailbox
@@ -65,24 +64,20 @@ private final class ConnectionWorker {
         (self.inbox, self.mailbox, self.daemonState, self.logger) = (inbox, mailbox, daemonState, logger)
     }
 
-    func run() {
-        while true {
-            inbox.wakeUp.clear()
-            let requests = inbox.withLock { requests in
-                defer { requests.tickles = Array(requests.tickles.dropFirst(Self.tickleBatchSize)) }
-                return requests
-            }
-            guard !requests.isStopping else { return }
-            tickle(requests.tickles.prefix(Self.tickleBatchSize))
-            let now = MonotonicClock.now()
-            if requests.tickles.count > Self.tickleBatchSize {
-                _ = inbox.wakeUp.wait(until: now.advanced(by: Self.tickleBatchPause))
-                continue
-            }
-            if nextScanAt <= now { scan(requests) }
-            let isIdle = requests.addresses.isEmpty && tracker.isEmpty
-            _ = inbox.wakeUp.wait(until: isIdle ? Instant(nanoseconds: .max) : nextScanAt)
+    func step() -> Worker.Next {
+        inbox.wakeUp.clear()
+        let requests = inbox.withLock { requests in
+            defer { requests.tickles = Array(requests.tickles.dropFirst(Self.tickleBatchSize)) }
+            return requests
         }
+        guard !requests.isStopping else { return .stop }
+        tickle(requests.tickles.prefix(Self.tickleBatchSize))
+        let now = MonotonicClock.now()
+        if requests.tickles.count > Self.tickleBatchSize {
+            return .wait(until: now.advanced(by: Self.tickleBatchPause))
+        }
+        if nextScanAt <= now { scan(requests) }
+        return .wait(until: requests.addresses.isEmpty && tracker.isEmpty ? nil : nextScanAt)
     }
 
     private func tickle(_ connections: ArraySlice<ClientConnection>) {

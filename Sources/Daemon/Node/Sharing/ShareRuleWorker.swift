@@ -93,7 +93,7 @@ final class ShareRuleWorker {
     private func checkKernelSupport() -> String? {
         let testAddresses: [IPAddress] = [.v4(0xC000_0201), .v6(0x2001_0DB8 << 32, 1)]
         do throws(Nftables.Failure) {
-            let filter = try Nftables()
+            let filter = try Nftables(on: .shared)
             let hop = ShareRules.NextHop(ipv4: .v4(0xC000_0202), ipv6: .v6(0xFE80 << 48, 2))
             var testRules = ShareRules(
                 port: port, addresses: testAddresses, interfaceName: "lo", nextHops: [hop, hop], ownIndex: 0,

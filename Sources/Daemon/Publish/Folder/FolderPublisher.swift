@@ -8,23 +8,28 @@ internal import Settings
 internal import Synchronization
 internal import Wire
 
-/// Schedules the imports of the node's site folder, and runs them on its own thread with `FolderImporter`.
+/// Schedules the imports of the node's site folder, and runs them in a `Worker` with `FolderImporter`.
 ///
 /// Until something is published in the cluster, the node serves the folder. The folder is imported at startup, and
 /// watched while only the welcome page is served, so that copying a site onto a new Pi needs no command. On request,
 /// changes in the folder are published on all nodes. The previous release is served until the new one is complete.
-///
-/// One long-lived thread does all imports: each new thread would get its own malloc arena, whose freed memory other
-/// threads cannot reuse.
 final class FolderPublisher: Service {
     private struct PendingWork {
         var directory: String
         var needsImport = true
         /// Whether a user has requested the import, as opposed to daemon startup.
         var isUserRequest = false
-        /// Whether the thread is working on a user's request.
+        /// Whether the worker is working on a user's request.
         var isPublishing = false
         var isStopping = false
+    }
+
+    /// What the worker keeps between its steps.
+    private struct ImportState {
+        var hasRestored = false
+        var retry: FolderImportRetry?
+        var isUserRequest = false
+        var debouncer: FolderChangeDebouncer?
     }
 
     private let inbox: Mutex<PendingWork>
@@ -93,51 +98,45 @@ final class FolderPublisher: Service {
             daemonState: daemonState, logger: logger, shouldContinue: { [self] in !inbox.withLock { $0.isStopping } })
     }
 
-    /// Shutdown does not wait for the thread. It stops at the next file, but a failing SD card can block a read for
+    /// Shutdown does not wait for the worker. It stops at the next file, but a failing SD card can block a read for
     /// minutes, and the store is crash-safe.
     func run() async throws {
-        _ = try NamedThread(name: "bramble-import") { self.runImportLoop() }
+        var state = ImportState()
+        try Worker(name: "bramble-import", watching: wakeUp.descriptor) { [self] in step(&state) }
         try? await gracefulShutdown()
         inbox.withLock { $0.isStopping = true }
         wakeUp.signal()
     }
 
-    private func runImportLoop() {
-        if !releaseManager.restoreActiveRelease() {
+    private func step(_ state: inout ImportState) -> Worker.Next {
+        if !state.hasRestored, !releaseManager.restoreActiveRelease() {
             _ = releaseManager.scanForMissingObjects()
             clusterPublisher.reportIntactReleases()
         }
-        do {
-            let poller = try Poller()
-            try poller.add(wakeUp.descriptor, token: .init(0))
-            var retry: FolderImportRetry?
-            var isUserRequest = false
-            var debouncer: FolderChangeDebouncer?
-            while true {
-                wakeUp.clear()
-                let pending = inbox.withLock { inbox in
-                    defer { (inbox.needsImport, inbox.isUserRequest) = (false, false) }
-                    inbox.isPublishing = inbox.isUserRequest
-                    return inbox
-                }
-                if pending.isStopping { return }
-                // A user's request is retried until it succeeds.
-                isUserRequest = pending.isUserRequest || isUserRequest && retry != nil
-                if pending.needsImport || retry != nil {
-                    let scan: FolderImportRetry.Snapshot?
-                    (retry, scan) = importIfNeeded(
-                        pending.directory, needsImport: pending.needsImport, isUserRequest: isUserRequest, retry)
-                    let isWatching = retry == nil && importer.servesWelcomePage
-                    debouncer = isWatching ? debouncer ?? FolderChangeDebouncer(baseline: try? scan?.scan.get()) : nil
-                }
-                inbox.withLock { $0.isPublishing = false }
-                if let current = debouncer { (debouncer, retry) = checkForNewSite(pending.directory, current) }
-                let delay = retry?.scanInterval ?? debouncer?.scanInterval
-                _ = try poller.wait(until: delay.map { MonotonicClock.now().advanced(by: $0) })
-            }
-        } catch {
-            daemonState.reportFault("the site's directory is no longer read: \(error)", to: logger)
+        state.hasRestored = true
+        wakeUp.clear()
+        let pending = inbox.withLock { inbox in
+            defer { (inbox.needsImport, inbox.isUserRequest) = (false, false) }
+            inbox.isPublishing = inbox.isUserRequest
+            return inbox
         }
+        if pending.isStopping { return .stop }
+        // A user's request is retried until it succeeds.
+        state.isUserRequest = pending.isUserRequest || state.isUserRequest && state.retry != nil
+        if pending.needsImport || state.retry != nil {
+            let scan: FolderImportRetry.Snapshot?
+            (state.retry, scan) = importIfNeeded(
+                pending.directory, needsImport: pending.needsImport, isUserRequest: state.isUserRequest, state.retry)
+            let isWatching = state.retry == nil && importer.servesWelcomePage
+            state.debouncer =
+                isWatching ? state.debouncer ?? FolderChangeDebouncer(baseline: try? scan?.scan.get()) : nil
+        }
+        inbox.withLock { $0.isPublishing = false }
+        if let current = state.debouncer {
+            (state.debouncer, state.retry) = checkForNewSite(pending.directory, current)
+        }
+        let delay = state.retry?.scanInterval ?? state.debouncer?.scanInterval
+        return .wait(until: delay.map { MonotonicClock.now().advanced(by: $0) })
     }
 
     /// Imports the directory if that was requested or a retry is due.

@@ -1,4 +1,6 @@
+internal import FeatureKit
 internal import LinuxPlatform
+internal import ServiceLifecycle
 internal import Synchronization
 internal import Wire
 
@@ -7,7 +9,7 @@ internal import Wire
 ///
 /// Session threads may block on the disk or the client indefinitely. Shutdown does not wait for them, because the store
 /// is crash-safe.
-final class PublishSocketServer: ThreadService {
+final class PublishSocketServer: Service {
     private struct State {
         var isStopping = false
         var sessions: [ObjectIdentifier: UnixChannel] = [:]
@@ -17,8 +19,6 @@ final class PublishSocketServer: ThreadService {
     private let makeSession: @Sendable (UnixChannel) -> PublishSession
     private let wakeUp: EventFD
     private let state = Mutex(State())
-
-    let threadName = "bramble-publish"
 
     /// The limit on concurrent sessions. More would only slow each other down.
     static let maxSessions = 4
@@ -32,7 +32,10 @@ final class PublishSocketServer: ThreadService {
 
     /// Listens until shutdown. Throws if the socket cannot be bound.
     func run() async throws {
-        if case .failure(let error) = try await runThread() { throw error }
+        let worker = try listen()
+        try? await gracefulShutdown()
+        requestStop()
+        await worker.exitedOrAbandoned()
     }
 
     func requestStop() {
@@ -44,22 +47,23 @@ final class PublishSocketServer: ThreadService {
         wakeUp.signal()
     }
 
-    func threadMain() -> Result<Void, SystemError> {
-        Result { () throws(SystemError) in
-            try Directory.create(path.parentDirectory)
-            let listener = try UnixListener(path: path)
-            let poller = try Poller()
-            try poller.add(wakeUp.descriptor, token: .init(0))
-            try poller.add(listener.descriptor, token: .init(1))
-            while !state.withLock({ $0.isStopping }) {
-                _ = try poller.wait(until: nil)
-                do throws(SystemError) {
-                    while let channel = try listener.acceptChannel() { try startSession(channel) }
-                } catch {
-                    // The kernel is out of descriptors or threads. Pending connections stay in the backlog.
-                    _ = wakeUp.wait(until: MonotonicClock.now().advanced(by: Self.acceptBackoff))
-                }
+    /// Binds the socket, and accepts connections until `requestStop`.
+    func listen() throws(SystemError) -> Worker {
+        try Directory.create(path.parentDirectory)
+        let listener = try UnixListener(path: path)
+        let poller = try Poller()
+        try poller.add(wakeUp.descriptor, token: .init(0))
+        try poller.add(listener.descriptor, token: .init(1))
+        return try Worker(name: "bramble-publish", watching: poller.descriptor) { [self] in
+            defer { withExtendedLifetime(poller) {} }
+            if state.withLock({ $0.isStopping }) { return .stop }
+            do throws(SystemError) {
+                while let channel = try listener.acceptChannel() { try startSession(channel) }
+            } catch {
+                // The kernel is out of descriptors or threads. Pending connections stay in the backlog.
+                _ = wakeUp.wait(until: MonotonicClock.now().advanced(by: Self.acceptBackoff))
             }
+            return .wait(until: nil)
         }
     }
 

@@ -14,7 +14,7 @@ internal import Wire
 /// Deploys the published programs of apps on this node, as a rolling update: all nodes get the same release and
 /// the same environment, one node at a time.
 ///
-/// It keeps one `ProgramRollout` for each app, and runs them on a thread that starts with the first app or program.
+/// It keeps one `ProgramRollout` for each app, and runs them in a `Worker` that starts with the first app or program.
 final class ProgramDeployer: Job {
     private struct State {
         /// The cluster's current release of each app.
@@ -24,7 +24,7 @@ final class ProgramDeployer: Job {
         var hasReleaseList = false
         var apps: [Configuration.App] = []
         var isStopping = false
-        /// Wakes the thread; nil until that starts.
+        /// Wakes the worker; nil until that starts.
         var wakeUp: EventFD?
     }
 
@@ -80,13 +80,18 @@ final class ProgramDeployer: Job {
         guard await isNeeded.values().contains(true) else { return }
         let wakeUp = try EventFD()
         state.withLock { $0.wakeUp = wakeUp }
-        try await NamedThread<Void>.runOnDisk(name: "bramble-programs") {
-            self.threadMain(wakeUp)
-        } stop: {
-            // This ends when the job is cancelled.
-            for await _ in isNeeded.values() {}
-            updateState { $0.isStopping = true }
+        var rollouts: [String: ProgramRollout]?
+        var retriggeredAt = MonotonicClock.now()
+        let worker = try Worker(name: "bramble-programs", watching: wakeUp.descriptor) { [self] in
+            var current = rollouts.take() ?? restoreRollouts()
+            defer { rollouts = current }
+            wakeUp.clear()
+            return reconcile(&current, retriggeredAt: &retriggeredAt)
         }
+        // This ends when the job is cancelled.
+        for await _ in isNeeded.values() {}
+        updateState { $0.isStopping = true }
+        await worker.exitedOrAbandoned()
     }
 
     private func updateState(_ body: (inout State) -> Void) {
@@ -109,9 +114,8 @@ final class ProgramDeployer: Job {
             isStopping: { self.state.withLock { $0.isStopping } }, update: RollingUpdate(current: release))
     }
 
-    private func threadMain(_ wakeUp: EventFD) {
+    private func restoreRollouts() -> [String: ProgramRollout] {
         var rollouts: [String: ProgramRollout] = [:]
-        var retriggeredAt = MonotonicClock.now()
         for app in ProgramDirectory.installedApps(in: dataDirectory) {
             rollouts[app] = makeRollout(of: app, running: programDirectory(app).lastKnownGood)
         }
@@ -119,32 +123,33 @@ final class ProgramDeployer: Job {
         for app in rollouts.keys where (try? programDirectory(app).repair()) == true {
             logger.warning("a file of the program of \(app) was damaged on this node, and is repaired")
         }
-        while true {
-            wakeUp.clear()
-            let state = state.withLock { $0 }
-            if state.isStopping { return }
-            // Until the cluster's releases are known, the programs from before the restart keep running.
-            for app in Set(rollouts.keys).union(state.releases.keys) where state.hasReleaseList {
-                rollouts[app, default: makeRollout(of: app, running: nil)].reconcile(
-                    state.apps.first { $0.name == app }, release: state.releases[app],
-                    isAwaitingRelease: state.awaitingRelease.contains(app))
-            }
-            reportPrograms(rollouts)
-            let outOfSync = rollouts.keys.filter { !programDirectory($0).isInSync }
-            if !outOfSync.isEmpty, MonotonicClock.now() >= retriggeredAt.advanced(by: Self.retriggerInterval) {
-                retriggeredAt = MonotonicClock.now()
-                for app in outOfSync { programDirectory(app).retrigger() }
-            }
-            rollouts = rollouts.filter { app, rollout in
-                state.releases[app] != nil || outOfSync.contains(app) || rollout.update.current != nil
-                    || rollout.update.isBusy
-            }
-            let isBusy = !outOfSync.isEmpty || rollouts.values.contains { $0.isWaiting || $0.update.isBusy }
-            let nextPoll = MonotonicClock.now().advanced(by: Self.pollInterval)
-            // A retry stays overdue while its app awaits a release.
-            let nextRetry = rollouts.values.compactMap(\.update.retryAt).min() ?? Instant(nanoseconds: .max)
-            _ = wakeUp.wait(until: isBusy ? nextPoll : max(nextPoll, nextRetry))
+        return rollouts
+    }
+
+    private func reconcile(_ rollouts: inout [String: ProgramRollout], retriggeredAt: inout Instant) -> Worker.Next {
+        let state = state.withLock { $0 }
+        if state.isStopping { return .stop }
+        // Until the cluster's releases are known, the programs from before the restart keep running.
+        for app in Set(rollouts.keys).union(state.releases.keys) where state.hasReleaseList {
+            rollouts[app, default: makeRollout(of: app, running: nil)].reconcile(
+                state.apps.first { $0.name == app }, release: state.releases[app],
+                isAwaitingRelease: state.awaitingRelease.contains(app))
         }
+        reportPrograms(rollouts)
+        let outOfSync = rollouts.keys.filter { !programDirectory($0).isInSync }
+        if !outOfSync.isEmpty, MonotonicClock.now() >= retriggeredAt.advanced(by: Self.retriggerInterval) {
+            retriggeredAt = MonotonicClock.now()
+            for app in outOfSync { programDirectory(app).retrigger() }
+        }
+        rollouts = rollouts.filter { app, rollout in
+            state.releases[app] != nil || outOfSync.contains(app) || rollout.update.current != nil
+                || rollout.update.isBusy
+        }
+        let isBusy = !outOfSync.isEmpty || rollouts.values.contains { $0.isWaiting || $0.update.isBusy }
+        let nextPoll = MonotonicClock.now().advanced(by: Self.pollInterval)
+        // A retry stays overdue while its app awaits a release.
+        let nextRetry = rollouts.values.compactMap(\.update.retryAt).min() ?? Instant(nanoseconds: .max)
+        return .wait(until: isBusy ? nextPoll : max(nextPoll, nextRetry))
     }
 
     private func reportPrograms(_ rollouts: [String: ProgramRollout]) {

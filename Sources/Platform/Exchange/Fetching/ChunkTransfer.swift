@@ -155,7 +155,7 @@ extension ChunkTransfer {
         let isIntact: Bool
         if chunk.isWholeObject, chunk.count <= Self.bufferBytes {
             let bytes = try await stream.read(Int(chunk.count))
-            isIntact = try await ExchangeThreads.runBlocking { [transfer] in
+            isIntact = try await DiskQueues.run { [transfer] in
                 try bytes.withUnsafeReadableBytes { try transfer.add($0, as: chunk.object) }
             }
             if isIntact { _ = plan.withLock { $0.markReceived(index) } }
@@ -182,7 +182,7 @@ extension ChunkTransfer {
             written += bytes.readableBytes
             // Another peer was faster.
             if plan.withLock({ $0.hasReceived(index) }) { continue }
-            try await ExchangeThreads.runBlocking { [transfer] in
+            try await DiskQueues.run { [transfer] in
                 try bytes.withUnsafeReadableBytes { try transfer.write($0, of: chunk.object, at: offset) }
             }
         }
@@ -192,7 +192,7 @@ extension ChunkTransfer {
     /// Verifies the chunk's object if it is complete. Returns false if this chunk is known to be corrupt.
     private func verifyIfComplete(_ chunk: FetchChunk, _ index: Int) async throws -> Bool {
         guard chunk.isWholeObject || plan.withLock({ $0.markReceived(index) }) else { return true }
-        switch try await ExchangeThreads.runBlocking({ [transfer] in try transfer.finishObject(chunk.object) }) {
+        switch try await DiskQueues.run({ [transfer] in try transfer.finishObject(chunk.object) }) {
         case .valid: plan.withLock { chunk.isWholeObject ? _ = $0.markReceived(index) : $0.markVerified(index) }
         case .corrupt where chunk.isWholeObject: return false
         case .corrupt: plan.withLock { $0.reject(objectOf: index) }
@@ -205,6 +205,6 @@ extension ChunkTransfer {
     private func commitIfNeeded() async throws {
         let (pending, limit) = (transfer.uncommitted, downloader.settings.maxUncommitted)
         guard pending.objects >= limit.objects || pending.bytes >= limit.bytes else { return }
-        try await ExchangeThreads.runBlocking { [transfer] in try transfer.commit() }
+        try await DiskQueues.run { [transfer] in try transfer.commit() }
     }
 }

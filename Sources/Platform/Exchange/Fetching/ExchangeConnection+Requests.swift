@@ -17,9 +17,9 @@ extension ExchangeConnection {
         let manifest: Manifest? =
             switch kind {
             case .absent: nil
-            case .manifest: try await ExchangeThreads.runBlocking { try? Manifest(decoding: payload.elements) }
+            case .manifest: try await DiskQueues.run { try? Manifest(decoding: payload.elements) }
             case .delta:
-                try await ExchangeThreads.runBlocking {
+                try await DiskQueues.run {
                     Self.applyDelta(payload.elements, known: known, store: store)
                 }
             case .unsupported, .chunk, .visits, .control, .streamData, .streamEnd: throw StreamError.malformed

@@ -1,5 +1,6 @@
 internal import NIOCore
 internal import NIOPosix
+internal import SharedLoop
 internal import Synchronization
 internal import Wire
 
@@ -69,7 +70,7 @@ final class ExchangeConnectionPool: Sendable {
     }
 
     private func open(to peer: Wire.SocketAddress, with key: ClusterKey) async throws -> ExchangeConnection {
-        let bootstrap = ClientBootstrap(group: ExchangeThreads.network)
+        let bootstrap = ClientBootstrap(group: SharedLoop.group)
             .connectTimeout(Self.connectTimeout)
             .channelOption(.autoRead, value: false)
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)

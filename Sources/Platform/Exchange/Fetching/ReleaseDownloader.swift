@@ -108,7 +108,7 @@ struct ReleaseDownloader: Sendable {
     private func runOnDiskThread<Value: Sendable>(
         _ work: @escaping @Sendable () throws -> Value
     ) async throws(FetchError) -> Value {
-        do { return try await ExchangeThreads.runBlocking(work) } catch {
+        do { return try await DiskQueues.run(work) } catch {
             throw (error as? StoreError).map { .store($0) } ?? .cancelled
         }
     }

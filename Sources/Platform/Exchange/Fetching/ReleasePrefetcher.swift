@@ -21,7 +21,7 @@ struct ReleasePrefetcher: Sendable {
     /// Makes one pass, or with `repeats` runs until the task is cancelled. A store error ends it too.
     func run(repeats: Bool) async {
         guard let manifest = await fetchManifest(retries: repeats),
-            let transfer = try? await ExchangeThreads.runBlocking({ try downloader.store.startTransfer(of: manifest) })
+            let transfer = try? await DiskQueues.run({ try downloader.store.startTransfer(of: manifest) })
         else { return }
         let chunks = FetchChunk.split(transfer.missing, atMost: chunkBytes)
         var hasFailed = false
@@ -35,13 +35,13 @@ struct ReleasePrefetcher: Sendable {
         } catch {
             hasFailed = true
         }
-        try? await ExchangeThreads.runBlocking { [hasFailed] in transfer.close(keepingObjects: !hasFailed) }
+        try? await DiskQueues.run { [hasFailed] in transfer.close(keepingObjects: !hasFailed) }
     }
 
     /// Returns nil if no peer has the manifest, or if this node has the whole release.
     private func fetchManifest(retries: Bool) async -> Manifest? {
         repeat {
-            let stored = try? await ExchangeThreads.runBlocking { try downloader.store.releases }
+            let stored = try? await DiskQueues.run { try downloader.store.releases }
             guard stored?.contains(release) == false else { return nil }
             for peer in peers() where !Task.isCancelled {
                 if let manifest = try? await downloader.fetchManifest(of: release, from: peer, known: []) {
@@ -57,7 +57,7 @@ struct ReleasePrefetcher: Sendable {
     private func copy(_ chunks: [FetchChunk], into transfer: ReleaseTransfer) async throws -> Int {
         var count = 0
         for peer in peers() {
-            let missing = try await ExchangeThreads.runBlocking {
+            let missing = try await DiskQueues.run {
                 chunks.filter { transfer.lacksPart(of: $0.object, at: $0.offset, count: UInt64($0.count)) }
             }
             count += missing.count
@@ -69,7 +69,7 @@ struct ReleasePrefetcher: Sendable {
                 // The next pass asks again, or asks the node that has replaced this one.
             }
             guard transfer.uncommitted.objects > 0 else { continue }
-            try await ExchangeThreads.runBlocking { try transfer.commit() }
+            try await DiskQueues.run { try transfer.commit() }
         }
         return count
     }
@@ -84,7 +84,7 @@ struct ReleasePrefetcher: Sendable {
                 let (index, isPresent) = try await connection.readChunkHeader(of: chunks)
                 guard isPresent else { continue }
                 let bytes = try await connection.stream.read(Int(chunks[index].count))
-                try await ExchangeThreads.runBlocking {
+                try await DiskQueues.run {
                     try bytes.withUnsafeReadableBytes { try Self.store($0, as: chunks[index], in: transfer) }
                 }
             }

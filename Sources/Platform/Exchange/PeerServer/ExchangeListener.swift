@@ -1,6 +1,7 @@
 internal import Glibc
 internal import NIOCore
 internal import NIOPosix
+internal import SharedLoop
 internal import Wire
 
 /// The exchange could not bind its port.
@@ -32,7 +33,7 @@ enum ExchangeListener {
     private static func bind(_ ip: IPAddress, _ port: UInt16, _ authenticator: PeerAuthenticator)
         async throws(ListenError) -> any Channel
     {
-        var bootstrap = ServerBootstrap(group: ExchangeThreads.network)
+        var bootstrap = ServerBootstrap(group: SharedLoop.group)
             .serverChannelOption(.backlog, value: 64)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)

@@ -45,7 +45,7 @@ struct ExchangeServer: Sendable {
     }
 
     private func respond(_ request: ManifestRequest, on stream: ByteStream) async throws {
-        let (kind, payload) = try await ExchangeThreads.runBlocking { [store] in
+        let (kind, payload) = try await DiskQueues.run { [store] in
             Self.manifestResponse(request, from: store)
         }
         try await send(kind, payload, on: stream)
@@ -80,7 +80,7 @@ struct ExchangeServer: Sendable {
         var written = stream.eventLoop.makeSucceededVoidFuture()
         while !reader.isDone {
             let generation = arrivals.generation
-            let (advancedReader, frames) = try await ExchangeThreads.runBlocking { [reader] in
+            let (advancedReader, frames) = try await DiskQueues.run { [reader] in
                 var reader = reader
                 let frames = try reader.nextBatch()
                 return (reader, frames)

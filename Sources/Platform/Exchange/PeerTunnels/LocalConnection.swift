@@ -1,12 +1,13 @@
 internal import Glibc
 package import NIOCore
 package import NIOPosix
+internal import SharedLoop
 package import Wire
 
 /// Connections to programs on this node.
 package enum LocalConnection {
     /// An event loop for callers that have none.
-    package static var eventLoop: any EventLoop { ExchangeThreads.network.next() }
+    package static var eventLoop: any EventLoop { SharedLoop.group.next() }
 
     /// Connects to a local port, trying the IPv4 and IPv6 loopback addresses and then `fallback`.
     ///

@@ -52,6 +52,9 @@ public final class Poller {
         epoll = try Descriptor(epoll_create1(Int32(EPOLL_CLOEXEC)), "make an epoll instance")
     }
 
+    /// Readable while `wait` would return an event.
+    public var descriptor: Int32 { epoll.rawValue }
+
     /// Registers a descriptor. The caller still owns it.
     public func add(_ descriptor: Int32, token: Token, for interest: Interest = .readable) throws(SystemError) {
         try control(EPOLL_CTL_ADD, descriptor, interest, token, "watch a descriptor")

@@ -43,7 +43,7 @@ final class NftablesContext {
         runCommands = try symbol("nft_run_cmd_from_buffer", as: RunFunction.self)
         readOutput = try symbol("nft_ctx_get_output_buffer", as: GetBufferFunction.self)
         readError = try symbol("nft_ctx_get_error_buffer", as: GetBufferFunction.self)
-        // Only fails if a seccomp filter has denied the thread its private descriptor table (see `Nftables`).
+        // Only fails if a seccomp filter has denied the thread its private descriptor table (see `NftablesThread`).
         let nextDescriptor = open("/dev/null", O_RDONLY | O_CLOEXEC)
         guard nextDescriptor >= 0, close(nextDescriptor) == 0, nextDescriptor < Self.maxDescriptor else {
             throw Failure(

@@ -4,6 +4,7 @@ internal import NIOCore
 internal import NIOHTTP1
 internal import NIOPosix
 internal import NIOSSL
+internal import SharedLoop
 internal import Synchronization
 
 /// An HTTP client with time and size limits. It follows no redirects, so credentials reach only the given host.
@@ -115,7 +116,7 @@ public final class OutsideHTTPClient: OutsideHTTPTransport {
                 configuration.tlsConfiguration = tls
             }
             if let identity { configuration.tlsConfiguration = identity.configuration }
-            let group = OutsideThread.eventLoops
+            let group = SharedLoop.group
             let client = HTTPClient(eventLoopGroupProvider: .shared(group), configuration: configuration)
             started = client
             return client

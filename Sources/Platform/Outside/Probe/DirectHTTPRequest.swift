@@ -3,6 +3,7 @@ internal import NIOCore
 internal import NIOHTTP1
 internal import NIOPosix
 internal import NIOSSL
+internal import SharedLoop
 package import Wire
 
 /// One HTTP request over a new connection to a given address, whatever DNS says about the host name.
@@ -48,7 +49,7 @@ package struct DirectHTTPRequest: Sendable {
         case .verifiedHTTPS(let trustRootsFile): if let trustRootsFile { tls.trustRoots = .file(trustRootsFile) }
         }
         configuration.tlsConfiguration = tls
-        let group = OutsideThread.eventLoops
+        let group = SharedLoop.group
         let client = HTTPClient(eventLoopGroupProvider: .shared(group), configuration: configuration)
         // Not awaited: the shutdown waits for a pending connect, and a cancelled caller must not.
         defer { client.shutdown { _ in } }

@@ -1,5 +1,6 @@
 internal import NIOCore
 internal import NIOPosix
+internal import SharedLoop
 package import Wire
 
 /// Sends a request over UDP and IPv4 until a server answers it.
@@ -25,7 +26,7 @@ package struct DatagramExchange: Sendable {
 
     /// Returns the first value that `parse` makes of a datagram; nil if there is none in time, or the socket fails.
     package func run<Value: Sendable>(_ parse: @escaping @Sendable ([UInt8]) -> Value?) async -> Value? {
-        try? await Timeout.run(timeout) { try await exchange(on: OutsideThread.eventLoops, parse) }.get()
+        try? await Timeout.run(timeout) { try await exchange(on: SharedLoop.group, parse) }.get()
     }
 
     private func exchange<Value: Sendable>(

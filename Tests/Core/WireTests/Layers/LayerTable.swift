@@ -109,7 +109,10 @@ struct Layer: Sendable {
         Layer(
             name: "Exchange", folder: "Platform/Exchange",
             butNot: ["LinuxPlatform", "NodeCore", "Membership", "VRRP", "DHCP", "Archives"],
-            others: ["Crypto", "Glibc", "Logging", "NIOCore", "NIOPosix", "NIOSSL", "NIOTLS", "Synchronization"]),
+            others: [
+                "Crypto", "Dispatch", "Glibc", "Logging", "NIOCore", "NIOPosix", "NIOSSL", "NIOTLS", "Synchronization",
+            ]),
+        Layer(name: "SharedLoop", folder: "Platform/SharedLoop", others: ["NIOPosix"]),
         Layer(
             name: "LinuxPlatform", folder: "Platform/LinuxPlatform",
             others: cModules.union(["Glibc", "Synchronization", "SystemPackage"])),

@@ -14,7 +14,6 @@ final class TestPublishServer: Sendable {
     let store: ObjectStore
     let control: String
     private let server: PublishSocketServer
-    private let thread: NamedThread<Result<Void, SystemError>>
 
     /// A server with its store and its socket in this directory.
     init(in directory: String, store: ObjectStore? = nil, publish: PublishHandler? = nil) throws {
@@ -35,17 +34,7 @@ final class TestPublishServer: Sendable {
         }
         self.store = store
         receivedSites = received
-        let server = server
-        thread = try NamedThread(name: "publish") { server.threadMain() }
-        // The thread has to listen first, which the kernel's list shows.
-        for _ in 0..<1000 {
-            let sockets = try TestFiles.read("/proc/net/unix").split(separator: "\n")
-            if sockets.contains(where: { $0.hasSuffix(directory + "/publish.sock") && $0.contains(" 00010000 ") }) {
-                return
-            }
-            usleep(5000)
-        }
-        throw TestFiles.Failure(call: "listen")
+        _ = try server.listen()
     }
 
     private let receivedSites: ReceivedSites

@@ -158,8 +158,7 @@ struct LiveWebSettingsTests {
             await apply(changed { ($0.http.accessLog, $0.http.logFormat) = (step.destination, step.format) }, to: log)
             log.add(AccessLogEntry(time: 0, address: nil, request: "step\(index)", status: 200, bytes: 0))
         }
-        log.requestStop()
-        log.threadMain()
+        log.flush()
         func entries(in path: String) throws -> [String] {
             try TestFiles.read(path).split(separator: "\n").map { line in
                 let index = steps.indices.first { line.contains("step\($0)") } ?? -1

@@ -1,6 +1,7 @@
 internal import Glibc
 internal import NIOCore
 internal import NIOPosix
+internal import SharedLoop
 internal import Wire
 
 /// Sends one DNS message and receives its response.
@@ -27,7 +28,7 @@ enum DNSTransport {
         guard let bytes = try? DNSMessageEncoder.encode(request) else {
             throw DNSQueryError("the name isn't valid, or the request is too large")
         }
-        let group = OutsideThread.eventLoops
+        let group = SharedLoop.group
         let result = await Timeout.run(timeout) {
             let address = try NIOCore.SocketAddress(ipAddress: server.ip.description, port: Int(server.port))
             if !usesTCP {
