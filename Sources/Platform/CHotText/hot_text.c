@@ -1,6 +1,9 @@
+#define _GNU_SOURCE
 #include "hot_text.h"
 
+#include <link.h>
 #include <stdint.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -21,7 +24,26 @@ static void evict(uintptr_t start, uintptr_t end) {
     if (start < end) madvise((void *)start, end - start, MADVISE_DONTNEED_LOCKED);
 }
 
+// Evicts the read-only segments of a shared library, unless a takeover or a request uses it.
+static int trim_library(struct dl_phdr_info *library, size_t size, void *context) {
+    static const char *const kept[] = {"/ld-",    "/libc.",  "/libm.",  "/libstdc++", "/libgcc",
+                                       "/libnft", "/libmnl", "/libgmp", "/libswift",  "/libFoundation"};
+    const char *name = strrchr(library->dlpi_name, '/');
+    // The executable and the vDSO have no path.
+    if (!name) return 0;
+    for (size_t index = 0; index < sizeof kept / sizeof *kept; index++) {
+        if (strncmp(name, kept[index], strlen(kept[index])) == 0) return 0;
+    }
+    for (size_t index = 0; index < library->dlpi_phnum; index++) {
+        const ElfW(Phdr) *segment = &library->dlpi_phdr[index];
+        uintptr_t start = library->dlpi_addr + segment->p_vaddr;
+        if (segment->p_type == PT_LOAD && !(segment->p_flags & PF_W)) evict(start, start + segment->p_memsz);
+    }
+    return 0;
+}
+
 void bramble_trim_text(void) {
+    dl_iterate_phdr(trim_library, NULL);
     const uintptr_t kept[][2] = {
         {(uintptr_t)__start_swift5_protocols, (uintptr_t)__stop_swift5_typeref},
         {(uintptr_t)bramble_hot_start, (uintptr_t)bramble_hot_end},

@@ -49,13 +49,13 @@ def record_cluster() -> set[str]:
         for node in lab.nodes:
             control(node.pid, "instrumentation", "on")
         time.sleep(IDLE_SECONDS)
-        leader = lab.holders()[0]
+        leader = lab.wait_until(lab.holders, "there is a leader")[0]
         for start_fault, end_fault in ((lab.pull, lab.replug), (Node.hang, Node.resume)):
             start_fault(leader)
             take_over_from(leader)
             end_fault(leader)
             time.sleep(8)
-            leader = lab.holders()[0]
+            leader = lab.wait_until(lab.holders, "there is a leader")[0]
         functions = recorded_functions(leader.pid, leader.directory)
         leader.kill()
         take_over_from(leader)

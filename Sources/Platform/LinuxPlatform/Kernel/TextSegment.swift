@@ -1,6 +1,6 @@
 internal import CHotText
 
-/// The executable's code pages in memory.
+/// The code pages of the executable and its libraries in memory.
 public enum TextSegment {
     /// Locks the code of an idle node, a takeover and a request, and evicts the rest.
     ///
