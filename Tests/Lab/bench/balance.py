@@ -30,7 +30,7 @@ LOADS = [
     Load("small answers", "/small", 1.05),
     Load("100 KB", "/page.html", 1.0),
     Load("small answers, new connections", "/small", 1.0, closes=True),
-    Load("small answers, HTTPS", "/small", 1.0, secure=True),
+    Load("small answers, HTTPS", "/small", 1.05, secure=True),
 ]
 
 

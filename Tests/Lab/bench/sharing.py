@@ -17,7 +17,7 @@ from node import Node
 COUNT = 24
 SIZE = 80_000_000
 # What is wanted: how much more than one node, and the longest pause in milliseconds of a download that goes on.
-WANTED_RATIO, WANTED_GAP = 2.7, 100
+WANTED_RATIO, WANTED_GAP = 2.9, 100
 
 
 class Stream(NamedTuple):

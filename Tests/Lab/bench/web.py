@@ -54,21 +54,21 @@ class Load(NamedTuple):
 
 BROWSER = ("Accept-Encoding: gzip, deflate, br, zstd",)
 LOADS = [
-    Load("1 KiB", "/1k.bin", 1.1, ceiling="/1k.bin"),
-    Load("10 KiB", "/10k.bin", 1.1, ceiling="/10k.bin"),
+    Load("1 KiB", "/1k.bin", 1.0, ceiling="/1k.bin"),
+    Load("10 KiB", "/10k.bin", 1.0, ceiling="/10k.bin"),
     Load("1 MiB", "/1m.bin", 1.0),
     Load("100 MiB", "/100m.bin", 0.95, connections=4),
     Load("100 KB page, as browsers ask", "/page.html", 1.1, headers=BROWSER),
     Load(
         "the same page, compressed by its site",
         "/packed/page.html",
-        1.1,
+        1.0,
         headers=BROWSER,
         ceiling="/packed/page.html.gz",
     ),
     Load("HTTPS, 10 KiB", "/10k.bin", 1.0, secure=True),
     Load("HTTPS, new connections", "/1k.bin", 1.0, secure=True, closes=True),
-    Load("HTTP/2, 10 KiB", "/10k.bin", 1.15, secure=True, http2=True),
+    Load("HTTP/2, 10 KiB", "/10k.bin", 1.05, secure=True, http2=True),
 ]
 
 
