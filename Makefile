@@ -294,7 +294,7 @@ bench-failover-stress: setup-bench $(MEASURED) ## false take-overs on a saturate
 bench-web: setup-bench $(MEASURED) ## requests a second beside nginx, lighttpd, Caddy and h2o, 20 minutes (ROUNDS=2 ONLY=HTTPS)
 	@exec $(BENCH) -m bench.web $(if $(ROUNDS),--rounds $(ROUNDS)) $(if $(ONLY),--only "$(ONLY)")
 
-bench-profile: setup-bench $(MEASURED) ## profiles of requests beside the peers, an idle node, a takeover and a publication (ONLY="web apps idle takeover publish")
+bench-profile: setup-bench $(MEASURED) ## profiles of requests beside the peers, an idle node, a takeover and a publication (ONLY="web apps idle takeover starved publish")
 	@exec $(BENCH) -m bench.profile $(if $(ONLY),--only $(ONLY))
 
 bench-counts: setup-lab $(MEASURED) ## allocations, retains and instructions per request, a minute

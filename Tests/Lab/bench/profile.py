@@ -19,7 +19,7 @@ from pathlib import Path
 
 import bench_publish
 from bench import balance as bench_balance
-from bench import cpu_profile, handshake, table, takeover_trace
+from bench import cpu_profile, handshake, starvation, table, takeover_trace
 from bench import web as bench_web
 from bench.children import HarnessError
 from bench.cpu_profile import CATEGORIES, percentages
@@ -33,7 +33,7 @@ from node import BRAMBLE, PROJECT, Node
 
 OUTPUT = os.path.join(PROJECT, ".build", "bench", "profile.json")
 MAX_FUNCTIONS = 50
-LOAD_SECONDS, IDLE_SECONDS, PUBLISH_SECONDS, TAKEOVERS = 3, 20, 10, 9
+LOAD_SECONDS, IDLE_SECONDS, PUBLISH_SECONDS, TAKEOVERS, STARVED_RUNS = 3, 20, 10, 9, 5
 # The daemon evicts its startup code after 15 seconds.
 STARTUP_SECONDS = 16
 
@@ -138,11 +138,34 @@ def profile_takeover() -> dict:
     """The milliseconds from SIGKILL to each step, in each run."""
     with Lab(3) as lab:
         lab.start()
-        traces = [takeover_trace.trace(lab) for _ in range(TAKEOVERS)]
+        traces = []
+        for _ in range(TAKEOVERS):
+            leader = lab.wait_settled()
+            traces.append(takeover_trace.trace(lab, leader))
+            leader.start(write=False)
     results = {step: [trace[step] for trace in traces if step in trace] for step in takeover_trace.STEPS}
     for step, times in results.items():
         median = f"{statistics.median(times):.1f} ms (median of {len(times)})" if times else "not seen"
         print(f"from SIGKILL until {step}: {median}")
+    return results
+
+
+def profile_starved() -> dict:
+    """The milliseconds of takeovers, and of a status afterwards, with little memory and slow cards."""
+    results: dict[str, list[float]] = {"takeover": [], "status": []}
+    for _ in range(STARVED_RUNS):
+        with Lab(3) as lab, contextlib.ExitStack() as stack:
+            lab.start()
+            backups = lab.backups(lab.wait_settled())
+            time.sleep(STARTUP_SECONDS)
+            for node in backups:
+                stack.enter_context(starvation.starved(node))
+            results["takeover"].append(takeover_trace.trace(lab, lab.holders()[0])[takeover_trace.STEPS[-1]])
+            began = time.monotonic()
+            lab.wait_until(backups[0].status, "it tells its status")
+            results["status"].append(1000 * (time.monotonic() - began))
+    for name, times in results.items():
+        print(f"starved, {name}: {statistics.median(times):.1f} ms, {max(times):.1f} at most ({len(times)} runs)")
     return results
 
 
@@ -186,6 +209,7 @@ PARTS = {
     "apps": lambda: profile_servers([bench_balance.BrambleProxy, bench_balance.HAProxy], bench_balance.LOADS),
     "idle": profile_idle,
     "takeover": profile_takeover,
+    "starved": profile_starved,
     "publish": profile_publish,
 }
 

@@ -9,6 +9,7 @@ import statistics
 import subprocess
 from collections.abc import Iterator
 
+from bench import cgroups
 from bench.app_failures import PROXY, SETTINGS, haproxy
 from bench.children import HarnessError, inside
 from bench.progress import say
@@ -32,29 +33,13 @@ http {{ access_log off; keepalive_requests 1000000000; client_body_temp_path FOL
 @contextlib.contextmanager
 def quota(name: str, pid: int) -> Iterator[None]:
     """Has the kernel give a process, with all of its threads, only this part of a processor."""
-    old, new = "/sys/fs/cgroup/cpu", "/sys/fs/cgroup"
-    folder = os.path.join(old if os.path.isdir(old) else new, name)
-    limits: dict[str, int | str] = {"cpu.cfs_period_us": PERIOD, "cpu.cfs_quota_us": int(PART * PERIOD)}
-    if not os.path.isdir(old):
-        limits = {"cpu.max": f"{int(PART * PERIOD)} {PERIOD}"}
-    try:
-        # Threads with real-time priority may not be in such a group.
-        for thread in os.listdir(f"/proc/{pid}/task"):
-            with contextlib.suppress(ProcessLookupError):
-                os.sched_setscheduler(int(thread), os.SCHED_OTHER, os.sched_param(0))
-        os.mkdir(folder)
-        for file, value in {**limits, "cgroup.procs": pid}.items():
-            with open(os.path.join(folder, file), "w", encoding="ascii") as setting:
-                setting.write(str(value))
-    except OSError as error:
-        raise HarnessError(f"this machine can't limit a process to a part of a processor: {error}") from error
-    try:
+    # Threads with real-time priority may not be in such a group.
+    for thread in os.listdir(f"/proc/{pid}/task"):
+        with contextlib.suppress(ProcessLookupError):
+            os.sched_setscheduler(int(thread), os.SCHED_OTHER, os.sched_param(0))
+    old = {"cpu.cfs_period_us": str(PERIOD), "cpu.cfs_quota_us": str(int(PART * PERIOD))}
+    with cgroups.limited(name, pid, "cpu", old, {"cpu.max": f"{int(PART * PERIOD)} {PERIOD}"}):
         yield
-    finally:
-        with open(os.path.join(os.path.dirname(folder), "cgroup.procs"), "w", encoding="ascii") as procs:
-            with contextlib.suppress(OSError):
-                procs.write(str(pid))
-        os.rmdir(folder)
 
 
 def rate(lab: Lab, address: str) -> float:

@@ -9,6 +9,7 @@ import time
 from bench.children import HarnessError
 from lab import FLOATING, PORT, Lab
 from namespace import socket_in
+from node import Node
 from wire import ETH_P_ALL, IPV4
 
 ARP, FIN, RST = 0x0806, 1, 4
@@ -31,9 +32,8 @@ def step_of(frame: bytes, victim: str) -> str | None:
     return STEPS[1] if flags & RST and sequence == 0 else STEPS[0]
 
 
-def trace(lab: Lab) -> dict[str, float]:
-    """Kills and restarts the leader. Returns the milliseconds from the signal to each step that was seen."""
-    leader = lab.wait_settled()
+def trace(lab: Lab, leader: Node) -> dict[str, float]:
+    """Kills the leader. Returns the milliseconds from the signal to each step that was seen."""
     times: dict[str, float] = {}
     with contextlib.ExitStack() as stack:
         # The kernel turns packet timestamps on asynchronously, so an unbound socket requests them in advance.
@@ -57,5 +57,4 @@ def trace(lab: Lab) -> dict[str, float]:
             if step and not is_stale and port != "br0" and direction != socket.PACKET_OUTGOING:
                 times.setdefault(step, elapsed)
     leader.kill()
-    leader.start(write=False)
     return times

@@ -7,6 +7,7 @@ import tempfile
 from pathlib import Path
 
 import pytest
+from bench.starvation import drop_cache, drop_code
 from node import BRAMBLE, PROJECT
 from spinning import thread_called
 
@@ -25,8 +26,9 @@ def major_faults(task):
 
 
 def disk_reads(node):
-    """The major page faults of the threads that take over an address, and of the whole daemon."""
-    threads = (thread_called(node.pid, name) for name in ("bramble-node", "bramble-network"))
+    """The major page faults of the threads that take over an address and its visitors, and of the whole daemon."""
+    names = ("bramble-node", "bramble-network", "bramble-share", "bramble-nft")
+    threads = (thread_called(node.pid, name) for name in names)
     return sum(major_faults(f"{node.pid}/task/{thread}") for thread in threads), major_faults(node.pid)
 
 
@@ -35,13 +37,6 @@ def program_on_disk():
     """A copy that no other test has mapped, on a file system that can drop its pages."""
     with tempfile.TemporaryDirectory(dir=Path(PROJECT, ".build")) as folder:
         yield os.path.realpath(shutil.copy(BRAMBLE, folder))
-
-
-def drop_cache(path):
-    """Drops all pages that aren't mapped, as the kernel does when memory is short."""
-    with open(path, "rb") as file:
-        os.fsync(file.fileno())
-        os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
 
 @pytest.mark.parametrize("fault", ["kill", "blackhole"])
@@ -53,7 +48,7 @@ def test_a_takeover_reads_no_code_from_the_card(program_on_disk, lab, fault):
     leader = lab.wait_settled()
     backups = lab.backups(leader)
     lab.wait_until(lambda: all(0 < resident_code(node) < 16 for node in lab.nodes), "little code is in memory", 120)
-    drop_cache(program_on_disk)
+    drop_code(leader)
     before = {node: disk_reads(node) for node in backups}
 
     leader.kill() if fault == "kill" else lab.blackhole(leader)

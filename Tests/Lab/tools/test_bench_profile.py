@@ -30,6 +30,6 @@ def test_the_trace_has_the_steps_of_a_takeover_in_order(lab):
         # A busy machine must not let the heartbeat's timeout come before the lifeline closes.
         node.configuration["floating"]["interval"] = "1s"
     lab.start()
-    times = takeover_trace.trace(lab)
+    times = takeover_trace.trace(lab, lab.wait_settled())
     closed, refused, announced = (times[step] for step in takeover_trace.STEPS)
     assert 0 < closed < refused < announced
