@@ -20,13 +20,13 @@ def test_images_and_their_settings_are_still_there_and_reach_a_new_node(single, 
     new = single.add_node({"cluster": {"key": known["key"]}})
 
     def has_images(each):
-        status = each.status()
-        images = status.report.get("images", []) if status else []
-        return all(any(old.items() <= image.items() for image in images) for old in known["images"])
+        report = each.status().report
+        apps = {app["name"]: [app["port"], app.get("release")] for app in report.get("apps", [])}
+        images = report.get("images", [])
+        return apps == known["apps"] and all(any(old.items() <= it.items() for it in images) for old in known["images"])
 
     for each in (node, new):
         each.start()
-        single.wait_until(lambda each=each: has_images(each), "it has the images")
-        assert {app["name"]: [app["port"], app["release"]] for app in each.status().report["apps"]} == known["apps"]
+        single.wait_until(lambda each=each: has_images(each), "it has the apps and their images")
         for key, text in known["settings"].items():
             assert config(each, "get", key) == text.strip()
