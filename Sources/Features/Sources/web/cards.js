@@ -64,7 +64,7 @@ function entry({ site, app }, isBucket) {
   return {
     ...common,
     title: "Follow a repository",
-    text: app ? undefined : "Bramble finds its default branch, and builds it if it has a Hugo site or a netlify.toml.",
+    text: app ? undefined : "Bramble finds its default branch, and builds it if it has a Hugo, Jekyll or npm site, or a netlify.toml.",
     keys: [["repository", "token"], ["branch", "build", "image", "folder", ...(app ? [] : ["hugo_version", "previews"]), "interval", "time_limit"]],
   };
 }
