@@ -44,6 +44,7 @@ const questions = {
   hugo_version: ["Hugo version", "Such as `0.150.0`, which is downloaded once. Type `installed` to use the Hugo that is already on the Pi.", "Automatic"],
   previews: ["Branches to preview", "They become drafts. `*` stands for all."],
   interval: ["Look for changes every", "Such as `30s` or `5min`."],
+  webhook_secret: ["Secret of its webhook", "Optional. At least 16 characters without spaces, which you also enter at your git host. The button Webhook can make one later."],
   time_limit: ["Time limit of a build", "A build that takes longer is stopped."],
 };
 
@@ -65,7 +66,7 @@ function entry({ site, app }, isBucket) {
     ...common,
     title: "Follow a repository",
     text: app ? undefined : "Bramble finds its default branch, and builds it if it has a Hugo, Jekyll or npm site, or a netlify.toml.",
-    keys: [["repository", "token"], ["branch", "build", "image", "folder", ...(app ? [] : ["hugo_version", "previews"]), "interval", "time_limit"]],
+    keys: [["repository", "token"], ["branch", "build", "image", "folder", ...(app ? [] : ["hugo_version", "previews"]), "interval", "webhook_secret", "time_limit"]],
   };
 }
 
