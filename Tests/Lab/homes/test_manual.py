@@ -4,6 +4,7 @@ import re
 import sys
 
 from harness import tunnels
+from harness.cdn import start_cdn
 from harness.chromium import Chromium
 from homes.manual_reader import PATIENCE, Reader, has_carried, leader_dies, provider_at, site, wait_served
 from node import PROJECT
@@ -14,27 +15,17 @@ from blocks import block  # noqa: E402
 
 NAME = "www.example.org"
 URL = f"https://{NAME}/"
-# As an origin group: the second origin only gets the requests that the first one fails.
-CDN = """
-daemon off; master_process off; pid {folder}/pid; error_log stderr;
-events {{}}
-http {{
-  access_log off; client_body_temp_path {folder}/a; proxy_temp_path {folder}/b; fastcgi_temp_path {folder}/c;
-  uwsgi_temp_path {folder}/d; scgi_temp_path {folder}/e;
-  proxy_ssl_verify on; proxy_ssl_verify_depth 3; proxy_ssl_trusted_certificate {roots}; proxy_ssl_server_name on;
-  proxy_connect_timeout 2s; proxy_http_version 1.1;
-  server {{
-    listen 443 ssl; ssl_certificate {certificate}; ssl_certificate_key {key};
-    location / {{ proxy_pass https://home.example.org; proxy_intercept_errors on; error_page 502 503 504 = @cloud; }}
-    location @cloud {{ proxy_pass https://cloud.example.org; }}
-  }}
-}}
-"""
 
 
 def has_certificate(internet, home, name):
     """Whether browsers accept this home for a name, wherever the name points."""
     return internet.visitor.get(f"https://{name}/", "--resolve", f"{name}:443:{home.public_address}").status == 200
+
+
+def join_as_server(reader, code):
+    """The lines after the installation. System/test_setups.py runs the whole block."""
+    status, output = reader.join(block("homes.md", "floating.addresses").split("restart bramble &&\n")[1], code)
+    assert status == 0, output
 
 
 def test_a_pi_at_the_parents_serves_behind_the_same_tunnel(internet):
@@ -82,33 +73,32 @@ def test_a_pi_stands_by_for_a_vps_and_route_53_switches(internet):
     internet.start_stun()
     pebble = internet.start_pebble()
     vps = internet.add_vps("vps", {"floating": {"addresses": None}})
-    pi = internet.add_home("pi", nodes=3, forward=(), upnp=True)
+    pi = internet.add_home("home", nodes=3, forward=(), upnp=True)
     vps.start()
     internet.start(pi)
     vps.wait_until(vps.nodes[0].status, "it runs")
+    pi.publish(site("first"))
     on_vps, on_pi = Reader(vps), Reader(pi)
     with provider_at(internet, "route53", "route53.amazonaws.com") as provider:
-        on_vps.write("public/index.html", "first")
-        on_vps.paste(block("homes.md", "floating.addresses"))
         settings = block("homes.md", "YOUR-ACCESS-KEY-ID") + f'issuer = "{pebble.directory}"\n'
         settings = settings.replace("YOUR-ACCESS-KEY-ID", provider.credentials["access_key_id"])
-        on_vps.add_settings(settings.replace("YOUR-SECRET-ACCESS-KEY", provider.credentials["secret_access_key"]))
-        code = on_vps.invite(block("homes.md", "home invite pi").replace("203.0.113.7", vps.public_address))
-        wait_served(internet, URL, "first", vps)
+        with leader_dies(pi, pebble.orders, "the Pi has ordered its certificate"):
+            on_pi.add_settings(settings.replace("YOUR-SECRET-ACCESS-KEY", provider.credentials["secret_access_key"]))
+        on_pi.paste("sudo bramble config set dns.fail_back 5s")
+        code = on_pi.invite(block("homes.md", "home invite vps").replace("203.0.113.7", vps.public_address))
+        internet.wait_until(lambda: has_certificate(internet, pi, NAME), "the Pi has a certificate", PATIENCE)
 
-        status, output = on_pi.join(block("homes.md", "set internet.forward_ports true"), code)
-        assert status == 0, output
-        with leader_dies(pi, lambda: pebble.orders() > 1, "the Pi has ordered its certificate"):
-            internet.wait_until(lambda: has_certificate(internet, pi, NAME), "the Pi has a certificate", PATIENCE)
-        internet.wait_until(lambda: "pi" in pi.json("dns")["names"][0]["standby"], "the Pi is a standby", PATIENCE)
+        join_as_server(on_vps, code)
+        internet.wait_until(lambda: provider.records(NAME) == [vps.public_address], "the VPS has the name", PATIENCE)
+        internet.dns.flush_cache()
+        wait_served(internet, URL, "first", vps)
+        internet.wait_until(lambda: "home" in pi.json("dns")["names"][0]["standby"], "the Pi is a standby", PATIENCE)
         assert "standby" in on_pi.paste(block("homes.md", "check --outside"))
 
         orders = pebble.orders()
         internet.cut_between(vps, pi)
         internet.stays_true(lambda: provider.records(NAME) == [vps.public_address], "the name stays", 40)
         internet.restore()
-        on_vps.paste("sudo bramble config set dns.fail_back 5s")
-        internet.wait_until(lambda: "5s" in pi.bramble("config", "get", "dns.fail_back"), "it crosses", PATIENCE)
 
         def is_challenged():
             return "challenge" in str(provider.records(f"_bramble.{NAME}", "TXT"))
@@ -117,12 +107,12 @@ def test_a_pi_stands_by_for_a_vps_and_route_53_switches(internet):
         with leader_dies(pi, is_challenged, "the Pi has challenged the VPS"):
             internet.cut(vps)
             internet.wait_until(lambda: provider.records(NAME) == [pi.public_address], "the name moves", PATIENCE)
-        internet.dns.flush_cache()
-        wait_served(internet, URL, "first", pi)
+            internet.dns.flush_cache()
+            wait_served(internet, URL, "first", pi)
 
-        pi.publish(site("second"))
-        internet.restore()
-        internet.wait_until(lambda: provider.records(NAME) == [vps.public_address], "the name returns", PATIENCE)
+            pi.publish(site("second"))
+            internet.restore()
+            internet.wait_until(lambda: provider.records(NAME) == [vps.public_address], "the name returns", PATIENCE)
         internet.dns.flush_cache()
         wait_served(internet, URL, "second", vps)
         assert pebble.orders() == orders
@@ -141,8 +131,7 @@ def test_a_cdn_falls_back_on_a_cloud_server_that_only_follows(internet):
     code = me.invite(block("homes.md", "home invite cloud"))
     cloud.line.shape(delay=0.025, mbits=4)
     with leader_dies(home, has_carried(cloud, 1_000_000), "a third of the first copy has crossed"):
-        status, output = on_cloud.join(block("homes.md", "--address cloud.example.org"), code)
-        assert status == 0, output
+        join_as_server(on_cloud, code)
         wait_served(internet, "http://cloud.example.org/", "first", cloud)
     with leader_dies(home, pebble.orders, "a certificate is ordered"):
         me.paste(block("homes.md", "set https.names"))
@@ -151,10 +140,7 @@ def test_a_cdn_falls_back_on_a_cloud_server_that_only_follows(internet):
     checked = internet.visitor.run("sh", "-ec", block("homes.md", "curl --fail --include"))
     assert re.findall(r"x-served-from: (\w+)", checked.stdout.lower()) == ["home", "cloud"], checked
 
-    cdn = internet.add_host("cdn", NAME)
-    certificate, key = internet.certificate(NAME)
-    settings = CDN.format(folder=cdn.directory, roots=internet.trusted, certificate=certificate, key=key)
-    cdn.start("nginx", "-p", cdn.directory, "-e", "stderr", "-c", cdn.write("nginx.conf", settings), port=443)
+    start_cdn(internet, NAME)
     home.publish(site("second"))
     wait_served(internet, URL, "second", home)
     wait_served(internet, "https://cloud.example.org/", "second", cloud)
