@@ -15,7 +15,7 @@ from blocks import block  # noqa: E402
 from built_project import add_build, on_image  # noqa: E402
 from pc import Pc  # noqa: E402
 
-__all__ = ["Reader", "add_build", "block", "on_image"]
+__all__ = ["Pc", "Reader", "add_build", "block", "on_image"]
 
 
 class Reader(Pc):

@@ -54,6 +54,9 @@ def token(secret: str = "first secret") -> str:
 class Cloudflare:
     """The edge for two tunnels, its dashboard, and cloudflared's releases under the name github.com."""
 
+    # Where the nodes find the stand-in for cloudflared.
+    script = HERE / "cloudflared.py"
+
     def __init__(self, internet: Internet) -> None:
         self.internet = internet
         self.host = internet.add_host("edge", SITE, LINK, "github.com")
@@ -79,8 +82,7 @@ class Cloudflare:
 
     def release(self, version: str) -> None:
         """Builds a version. The file for the other processor only has that one's ELF header."""
-        script = HERE / "cloudflared.py"
-        source = LAUNCHER.format(python=sys.executable, script=script, edge=self.host.address, version=version)
+        source = LAUNCHER.format(python=sys.executable, script=self.script, edge=self.host.address, version=version)
         subprocess.run(["cc", "-x", "c", "-o", self.program(), "-"], input=source, text=True, check=True)
         other = bytearray(self.program().read_bytes())
         other[18] = MACHINES[OTHER]
