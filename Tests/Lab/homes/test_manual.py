@@ -22,6 +22,10 @@ def has_certificate(internet, home, name):
     return internet.visitor.get(f"https://{name}/", "--resolve", f"{name}:443:{home.public_address}").status == 200
 
 
+def blames_the_router(home):
+    return any("your router forwards port" in str(node.status().report) for node in home.nodes if node.running)
+
+
 def join_as_server(reader, code):
     """The lines after the installation. System/test_setups.py runs the whole block."""
     status, output = reader.join(block("homes.md", "floating.addresses").split("restart bramble &&\n")[1], code)
@@ -108,6 +112,8 @@ def test_a_pi_stands_by_for_a_vps_and_route_53_switches(internet):
             internet.cut(vps)
             internet.wait_until(lambda: provider.records(NAME) == [pi.public_address], "the name moves", PATIENCE)
             internet.dns.flush_cache()
+            # The router has no hairpin NAT, and no visitor has come yet.
+            internet.stays_true(lambda: not blames_the_router(pi), "there is no false alarm", 60)
             wait_served(internet, URL, "first", pi)
 
             pi.publish(site("second"))

@@ -72,7 +72,14 @@ package actor PublicChecker {
             verdicts[host] = judge(host, evidence, names, node)
         }
         let working = hosts.filter { verdicts[$0] == .works }
-        let arrived = zip(hosts, found).filter { working.contains($0) && $1.hasArrived }.map(\.0)
+        let others = context.homes.linked?.others.map(\.name) ?? []
+        let arrived = zip(hosts, found).filter { host, evidence in
+            // A linked home's answer says nothing about this home's router.
+            if case .answered(let answer, _, _) = evidence.outcome, others.contains(where: { $0 == answer.home }) {
+                return false
+            }
+            return working.contains(host) && evidence.hasArrived
+        }.map(\.0)
         for (key, new) in [(Self.knownKey, working), (Self.hairpinKey, arrived)] {
             await context.node.setNames(
                 hosts.filter((context.node.records.names(for: key) + new).contains), for: key)
