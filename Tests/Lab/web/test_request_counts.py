@@ -17,6 +17,7 @@ LIMITS = {
 }
 
 
+@pytest.mark.alone
 @pytest.mark.skipif("/debug/" in BRAMBLE, reason="only the release build's counts mean something")
 def test_requests_stay_within_their_allocations_and_retains():
     command = [sys.executable, "-m", "bench.request_counts", "--json"]
