@@ -2,7 +2,7 @@
 import PackageDescription
 
 /// Every target of ours is built the same way: language mode 6. `.ci/build` adds the flags that dependencies get too.
-let standard: [SwiftSetting] = [
+let language: [SwiftSetting] = [
     .swiftLanguageMode(.v6),
     .enableUpcomingFeature("ExistentialAny"),
     .enableUpcomingFeature("MemberImportVisibility"),
@@ -11,11 +11,16 @@ let standard: [SwiftSetting] = [
     .enableUpcomingFeature("InferIsolatedConformances"),
 ]
 
+/// `.ci/build` turns off a release's run-time checks of exclusive access, which is the only way to reach NIO's. Frontend
+/// flags come last, so this turns them on again.
+let standard =
+    language + [.unsafeFlags(["-Xfrontend", "-enforce-exclusivity=checked"], .when(configuration: .release))]
+
 /// Away from the serving hot path and the node thread's logic, a release is optimized for size.
 let small = standard + [.unsafeFlags(["-Osize"], .when(configuration: .release))]
 
 /// On the serving hot path, only debug builds check exclusive access at run time.
-let serving = standard + [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]
+let serving = language
 
 /// Optimized in debug builds too, with all checks: the simulator runs this code for hours of virtual time.
 let simulated = standard + [.unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug))]
