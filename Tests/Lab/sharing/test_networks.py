@@ -1,6 +1,11 @@
 """All nodes answer together in networks as people have them: with tunnels, firewalls and several addresses."""
 
+import statistics
+import time
+
 import pytest
+from bench import children
+from bench.site_nodes import Links
 from harness.commands import command
 from harness.downloads import large_file
 from harness.floating import FLOATING6
@@ -131,3 +136,21 @@ def test_a_node_that_never_shared_leaves_no_routing_rule(single):
     node = single.wait_formed()
     assert node.stop() == 0
     assert "7373" not in ip("rule", inside=node.namespace)
+
+
+def test_downloads_from_the_leader_do_not_delay_the_other_nodes():
+    with Links(2, SHARED) as lab:
+        large_file(lab.nodes, 20_000_000)
+        lab.start()
+        wait_answering(lab, lab.nodes)
+        [leader] = lab.holders()
+        times = {node.name: [] for node in lab.nodes}
+        with children.start(lab.client, "downloads", leader.address, 24, 30, 0) as downloads:
+            lab.wait_until(lambda: lab.traffic()[leader.name][0] > 20_000_000, "the leader's link is full")
+            while min(map(len, times.values())) < 15:
+                began = time.monotonic()
+                answer = lab.http()
+                times[answer.headers["x-served-by"]].append(time.monotonic() - began)
+            downloads.kill()
+        own, [other] = times.pop(leader.name), times.values()
+        assert statistics.median(other) < statistics.median(own) / 3

@@ -12,6 +12,9 @@ struct IPFamilyRules {
     /// Packets with at most this TTL were forwarded by the address's new holder during a handover (`HandoverRules`).
     private static let maxHandoverTTL: UInt8 = 2
     static let synMatch = "tcp flags & (syn | ack | rst | fin) == syn"
+    /// Lets forwarded ACKs and requests, but not uploads, pass this node's own responses in a priority qdisc. Otherwise,
+    /// a full queue here adds to the round-trip time of all other nodes' connections, and limits their throughput.
+    private static let prioritizeShortPackets = "meta length <= 1200 meta priority set 0:6"
     /// The floating addresses as an nft set literal.
     let floatingSet: String
     /// The indices of the other nodes that have an address of this IP version.
@@ -39,7 +42,9 @@ struct IPFamilyRules {
             chain("if-local", ["socket wildcard 1 return", "socket transparent 1 goto keep"]),
         ]
         chains += peerIndices.map {
-            chain("to-\($0)", ["dup to \(addressText($0)) device \"\(rules.interfaceName)\"", "drop"])
+            chain(
+                "to-\($0)",
+                [Self.prioritizeShortPackets, "dup to \(addressText($0)) device \"\(rules.interfaceName)\"", "drop"])
         }
         for (groupIndex, group) in rules.groups.enumerated() { chains += routingChains(group, groupIndex) }
         chains += slotChains + serviceChains + injectionChains
