@@ -10,7 +10,7 @@ from h2.config import H2Configuration
 from h2.connection import H2Connection
 from h2.events import ConnectionTerminated, DataReceived, StreamEnded, StreamReset
 from harness.http2_wire import Connection, block, headers, request, secure_socket, taking_all
-from hpack import Encoder
+from hpack import Decoder, Encoder
 from hyperframe.frame import (
     ContinuationFrame,
     DataFrame,
@@ -133,6 +133,20 @@ def test_a_client_may_forbid_to_remember_headers(served):
         for stream in (1, 3, 5):
             connection.send(headers(stream, request()))
             assert connection.answer(stream)[0][":status"] == "200"
+
+
+def test_repeated_response_headers_are_indexed(served):
+    with connect(served) as connection:
+        connection.reaction()
+        heads = [
+            frame.data
+            for stream in (1, 3)
+            for frame in connection.reaction(headers(stream, request()))
+            if isinstance(frame, HeadersFrame)
+        ]
+    decoder = Decoder()
+    first, second = (dict(decoder.decode(head)) | {"date": ""} for head in heads)
+    assert first == second and len(heads[1]) < len(heads[0]) / 3
 
 
 def test_headers_are_remembered_for_the_client(served):

@@ -17,6 +17,7 @@ extension HTTP2Session {
         var payload = payload
         while let (identifier, value) = payload.readMultipleIntegers(as: (UInt16, UInt32).self) {
             switch identifier {
+            case 1: encoderTable.setLimit(Int(value))
             case 2 where value > 1: throw .connection(.protocolError)
             case 4: try setInitialSendWindow(to: Int(value))
             case 5 where value < 1 << 14 || value >= 1 << 24: throw .connection(.protocolError)

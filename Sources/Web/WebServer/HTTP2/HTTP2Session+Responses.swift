@@ -7,17 +7,17 @@ extension HTTP2Session {
     /// Sends a response head. Its header block comes in two parts, each encoded by ``HPACKResponseEncoder``.
     mutating func sendHeaders(_ fields: (ByteBuffer, ByteBuffer), on stream: HTTP2StreamID, endStream: Bool) {
         let endStreamFlag = endStream ? Flag.endStream : 0
-        // The first header block sets the dynamic table size to 0 (RFC 7541 §4.2).
-        let sizeUpdateLength = hasSentHeaders ? 0 : 1
-        hasSentHeaders = true
-        let length = sizeUpdateLength + fields.0.readableBytes + fields.1.readableBytes
-        if length <= HTTP2FrameHeader.maxPayloadLength {
-            output.writeFrameHeader(.headers, Flag.endHeaders | endStreamFlag, stream, length)
-            if sizeUpdateLength > 0 { output.writeInteger(0x20 as UInt8) }
-            output.writeImmutableBuffer(fields.0)
-            output.writeImmutableBuffer(fields.1)
+        if fields.0.readableBytes + fields.1.readableBytes < HTTP2FrameHeader.maxPayloadLength {
+            let start = output.writerIndex
+            output.writeFrameHeader(.headers, Flag.endHeaders | endStreamFlag, stream, 0)
+            encoderTable.startBlock(in: &output)
+            encoderTable.write(fields.0, to: &output)
+            encoderTable.write(fields.1, to: &output)
+            // The low two bytes of the frame's length.
+            output.setInteger(UInt16(output.writerIndex - start - HTTP2FrameHeader.size), at: start + 1)
         } else {
-            var all = ByteBuffer(repeating: 0x20, count: sizeUpdateLength)
+            var all = ByteBuffer()
+            encoderTable.startBlock(in: &all)
             all.writeImmutableBuffer(fields.0)
             all.writeImmutableBuffer(fields.1)
             sendWithContinuations(&all, on: stream, endStreamFlag)

@@ -45,7 +45,7 @@ struct HTTP2Session {
     var initialSendWindow = 65535
     var pendingHeaderBlock: HeaderBlock?
     var decoder: HPACKDecoder
-    var hasSentHeaders = false
+    var encoderTable = HPACKEncoderTable()
     /// Whether the client has acknowledged this server's SETTINGS.
     var isSettingsAcknowledged = false
     /// Whether a connection error has occurred. No more input is processed after that.

@@ -43,6 +43,35 @@ struct HPACKTests {
         #expect(isValid && decoded == Array(0...255))
     }
 
+    @Test("responses decode to the same fields with the encoder's table", arguments: [4096, 4095])
+    func encoderTable(limit: Int) throws {
+        var (table, decoder) = (HPACKEncoderTable(), HPACKDecoder(maxListSize: 10000))
+        var lengths: [Int] = []
+        for number in 0..<2000 {
+            if number == 1000 { table.setLimit(limit) }
+            let fields = [
+                (":status", "200"), ("content-type", "text/html"), ("a", ""), ("etag", "\(number / 2 % 90)"),
+                ("access-control-allow-origin", String(repeating: "0", count: number / 2 % 300)),
+            ]
+            var block = ByteBuffer()
+            table.startBlock(in: &block)
+            table.write(HPACKResponseEncoder.encode(fields), to: &block)
+            #expect((block.readableBytesView.first == 0x20) == (limit < 4096 && number == 1000))
+            #expect(Self.lines(try decoder.decode(block)) == fields.map { "\($0.0): \($0.1)" })
+            lengths.append(block.readableBytes)
+        }
+        #expect(lengths[1] == 5)
+        #expect(lengths[1000...].contains(5) == (limit == 4096))
+    }
+
+    @Test("a cookie stays a literal")
+    func cookie() {
+        var (table, block) = (HPACKEncoderTable(), ByteBuffer())
+        let literal = HPACKResponseEncoder.encode([("set-cookie", "a=b")])
+        for _ in 0..<2 { table.write(literal, to: &block) }
+        #expect(block.readableBytes == 2 * literal.readableBytes)
+    }
+
     @Test("the table evicts its oldest entries, and the rest keep their indexes")
     func eviction() throws {
         var decoder = HPACKDecoder(maxListSize: 1000)

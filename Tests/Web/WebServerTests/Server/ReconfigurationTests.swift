@@ -127,7 +127,8 @@ struct ReconfigurationTests {
     @Test("HSTS starts and ends with the next response of an open connection", arguments: [false, true])
     func strict(usesHTTP2: Bool) async throws {
         let encoded = HPACKResponseEncoder.encode([("strict-transport-security", "max-age=31536000")])
-        let header = usesHTTP2 ? Array(encoded.readableBytesView) : Array("Strict-Transport-Security".utf8)
+        // Without the name's index, whose encoding differs for a field that enters the dynamic table.
+        let header = usesHTTP2 ? Array(encoded.readableBytesView.dropFirst(2)) : Array("Strict-Transport-Security".utf8)
         try await Server.with { server async throws in
             let open = try await TLSClient(port: server.httpsPort, usesHTTP2: usesHTTP2)
             for sendsHSTS in [false, true, false] {

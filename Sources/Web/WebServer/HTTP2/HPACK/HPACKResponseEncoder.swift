@@ -2,7 +2,7 @@ internal import HTTPCore
 internal import NIOCore
 internal import Synchronization
 
-/// Encodes response headers without the dynamic table, so that the same bytes can be sent to every client.
+/// Encodes response headers as literals, which can be cached for all clients. ``HPACKEncoderTable`` shortens them.
 enum HPACKResponseEncoder {
     /// The first index of each name in the static table.
     private static let nameIndexes: [[UInt8]: Int] = {
