@@ -78,6 +78,25 @@ extension Span<UInt8> {
         }
     }
 
+    /// The first position of a control character in `range`.
+    @inlinable package func firstControlIndex(in range: Range<Int>) -> Int? {
+        let (ones, highBits) = (UInt64.max / 0xFF, UInt64.max / 0xFF * 0x80)
+        var index = range.lowerBound
+        // Skips eight bytes at a time. A subtraction borrows, and so sets a high bit, only where a byte is too low.
+        while index + 8 <= range.upperBound {
+            let word = bytes.unsafeLoadUnaligned(fromByteOffset: index, as: UInt64.self)
+            let isBelowSpace = (word &- ones * 0x20) & ~word
+            let isDelete = ((word ^ ones * 0x7F) &- ones) & ~word
+            guard (isBelowSpace | isDelete) & highBits == 0 else { break }
+            index += 8
+        }
+        while index < range.upperBound {
+            if self[index].isControl { return index }
+            index += 1
+        }
+        return nil
+    }
+
     /// Parses `range` as a decimal number; nil if it is empty, contains a non-digit, or overflows.
     @inlinable package func decimal(_ range: Range<Int>) -> UInt64? {
         guard !range.isEmpty else { return nil }

@@ -153,7 +153,7 @@ struct UpstreamResponseParser {
         while colon < line.upperBound, bytes[colon].isTokenCharacter { colon += 1 }
         guard colon > line.lowerBound, colon < line.upperBound, bytes[colon] == UInt8(ascii: ":") else { return false }
         let (name, value) = (line.lowerBound..<colon, bytes.trimmed(colon + 1..<line.upperBound))
-        for index in value where bytes[index].isControl { return false }
+        guard bytes.firstControlIndex(in: value) == nil else { return false }
         switch name.count {
         case 4 where !keepsDate && bytes.matchesIgnoringCase(name, "date"): return true
         case 7 where bytes.matchesIgnoringCase(name, "upgrade"):

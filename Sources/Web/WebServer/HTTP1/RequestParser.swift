@@ -90,8 +90,7 @@ struct RequestParser {
         let limit =
             hasRequestLine ? limits.maxHeadSize : min(limits.maxHeadSize, lineStart + limits.maxRequestLineLength)
         let end = min(bytes.count, limit)
-        var index = scanOffset
-        while index < end, !bytes[index].isControl { index += 1 }
+        let index = bytes.firstControlIndex(in: min(scanOffset, end)..<end) ?? max(scanOffset, end)
         scanOffset = max(scanOffset, index)
         // A CR whose LF hasn't arrived yet is scanned again on the next call.
         if index == end || (bytes[index] == UInt8(ascii: "\r") && index + 1 == end) {

@@ -109,6 +109,6 @@ struct HTTP2RequestTranslator {
 
     /// A value must have no control characters and no leading or trailing whitespace.
     private static func isValidValue(_ value: Range<Int>, in bytes: Span<UInt8>) -> Bool {
-        bytes.trimmed(value) == value && !value.contains { bytes[$0].isControl }
+        bytes.trimmed(value) == value && bytes.firstControlIndex(in: value) == nil
     }
 }

@@ -32,6 +32,20 @@ struct Summary: Equatable, CustomTestStringConvertible {
 
 @Suite("Request parser")
 struct RequestParserTests {
+    @Test(
+        "the scan for control characters finds each at every offset, and nothing else",
+        arguments: [0x20, 0x7E, 0x80, 0xFF])
+    func controlScan(filler: UInt8) {
+        for byte in UInt8.min...UInt8.max {
+            for offset in 0..<20 {
+                var text = [UInt8](repeating: filler, count: 20)
+                text[offset] = byte
+                let found = text.span.firstControlIndex(in: 1..<19)
+                #expect(found == (byte.isControl && (1..<19).contains(offset) ? offset : nil))
+            }
+        }
+    }
+
     static let valid: [(String, Summary)] = [
         ("GET / HTTP/1.1\r\nHost: a\r\n\r\n", Summary(.get, "/")),
         ("\r\nGET / HTTP/1.1\r\nHost: a\r\n\r\n", Summary(.get, "/")),
