@@ -43,6 +43,8 @@ static int trim_library(struct dl_phdr_info *library, size_t size, void *context
 }
 
 void bramble_trim_text(void) {
+    // Without the function order, the node thread's code would be evicted too.
+    if ((uintptr_t)bramble_hot_end < (uintptr_t)bramble_hot_start + (uintptr_t)getpagesize()) return;
     dl_iterate_phdr(trim_library, NULL);
     const uintptr_t kept[][2] = {
         {(uintptr_t)__start_swift5_protocols, (uintptr_t)__stop_swift5_typeref},
