@@ -23,7 +23,8 @@ from bench.web import Load, enter_private_network
 from bench.web_servers import Bramble
 from harness.certificates import make_certificate
 
-REQUESTS = 200
+# Enough that the event loop's timers hardly count. Each new connection takes a new client.
+REQUESTS, CONNECTIONS = 2000, 200
 CALLGRIND = "valgrind --tool=callgrind --instr-atstart=no --compress-strings=no --demangle=no --fair-sched=yes".split()
 FUNCTIONS = {
     "allocations": ("malloc", "calloc", "realloc", "posix_memalign", "aligned_alloc"),
@@ -115,13 +116,14 @@ def start_server(folder: str, stack: contextlib.ExitStack) -> Counted:
 
 def measure(folder: str) -> dict[str, dict[str, float]]:
     """The counts per request, by load."""
-    results = {}
+    results, kinds = {}, (*FUNCTIONS, "instructions")
     with contextlib.ExitStack() as stack:
         server = start_server(folder, stack)
         for load in LOADS:
             # The first run fills the caches, and the second has what a run costs without its further requests.
-            _, few, many = (server.count(load, requests) for requests in (10, 10, 10 + REQUESTS))
-            results[load.name] = {kind: (many[kind] - few[kind]) / REQUESTS for kind in (*FUNCTIONS, "instructions")}
+            further = CONNECTIONS if load.closes else REQUESTS
+            _, few, many = (server.count(load, requests) for requests in (10, 10, 10 + further))
+            results[load.name] = {kind: max(0, many[kind] - few[kind]) / further for kind in kinds}
     return results
 
 

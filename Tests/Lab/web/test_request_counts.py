@@ -9,11 +9,11 @@ from node import BRAMBLE, PROJECT
 
 # The counts of `make bench-counts`, and a few percent for what the node does meanwhile.
 LIMITS = {
-    "file": (1, 106),
-    "file, HTTPS": (3, 172),
+    "file": (0, 106),
+    "file, HTTPS": (2, 170),
     "file, HTTP/2 from a browser": (6, 165),
-    "app": (7, 222),
-    "app, new connection": (66, 495),
+    "app": (6, 222),
+    "app, new connection": (65, 490),
 }
 
 
@@ -26,6 +26,6 @@ def test_requests_stay_within_their_allocations_and_retains():
     results = json.loads(done.stdout)
     assert results.keys() == LIMITS.keys()
     for load, (allocations, retains) in LIMITS.items():
-        assert 0 <= round(results[load]["allocations"]) <= allocations, results
+        assert round(results[load]["allocations"]) <= allocations, results
         # Without the program's symbols, nothing is counted.
         assert 0 < results[load]["retains"] <= retains, results
