@@ -81,6 +81,8 @@ struct DataClusterTests {
         let plan = try JSONCoding.decode(DataPlan.self, from: text.utf8)
         let next = plan.successor(founder: Self.nodes[1], parent: plan.generation)
         #expect(plan.ports == (7390, 7391, 7392, 7393) && next.ports == plan.ports)
+        let later = try JSONCoding.decode(DataPlan.self, from: (#"{"firstPort":7440,"# + text.dropFirst()).utf8)
+        #expect(later.successor(founder: Self.nodes[1], parent: nil).ports == (7440, 7441, 7442, 7443))
         #expect(plan.generation == "1-0123456789abcdef" && next.parent == plan.generation)
         #expect(
             [plan, next].map { $0.password(of: "app_shop") }

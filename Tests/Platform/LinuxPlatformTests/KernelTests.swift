@@ -130,6 +130,24 @@ struct ThreadTests {
         #expect(grant.isMemoryLocked == (grant.memoryLockError == nil))
     }
 
+    @Test("the nftables thread runs each call at its caller's priority")
+    func nftablesPriority() async throws {
+        let shared = try NftablesThread()
+        let caller = try NamedThread(name: "real-time") { () -> (expected: [Int32], seen: [Int32]) in
+            let granted: Int32 = RealTime.setPriority(3) == nil ? 3 : 0
+            let priority: @Sendable (inout NftablesThread.Contexts) -> Int32 = { _ in
+                var parameters = sched_param()
+                sched_getparam(0, &parameters)
+                return parameters.sched_priority
+            }
+            let first = shared.run(priority)
+            RealTime.dropPriority()
+            return ([granted, 0], [first, shared.run(priority)])
+        }
+        let (expected, seen) = await caller.value()
+        #expect(seen == expected)
+    }
+
     @Test("without the capability the refusal says which grant is missing")
     func realTimeRefused() async throws {
         let thread = try NamedThread(name: "real-time") { () -> RealTime.Grant? in
