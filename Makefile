@@ -18,7 +18,7 @@ LAB       = $(AS_ROOT) env BRAMBLE="$(abspath $(or $(BRAMBLE),$(DEBUG)))" $(if $
 SOURCES  := Package.swift Sources Tests
 
 .PHONY: help setup setup-run setup-lab setup-tools setup-bench setup-cross setup-deb setup-image setup-dist setup-qemu setup-system setup-here build program release run smoke test test-all pictures reference unit scenarios simulate simulate-failover simulate-update fuzz \
-        lab conformance test-slow test-homes test-dashboard test-deploy test-update test-soak test-year test-mixed cross test-cross deb engines image image-base dist dist-github dist-publish test-dist card-test card-test-old system-test bench-web bench-profile bench-counts hot-text bench-instructions bench-balance bench-publish bench-settings bench-alerts bench-mirror bench-images bench-databases bench-homes bench-dashboard bench-failover bench-failover-stress bench-membership lint format clean
+        lab conformance test-slow test-homes test-dashboard test-deploy test-update test-soak test-year test-mixed cross test-cross deb engines image image-base dist dist-github dist-publish test-dist card-test card-test-old card-test-earlier system-test bench-web bench-profile bench-counts hot-text bench-instructions bench-balance bench-publish bench-settings bench-alerts bench-mirror bench-images bench-databases bench-homes bench-dashboard bench-failover bench-failover-stress bench-membership lint format clean
 
 help: ## list what can be made
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-22s %s\n", $$1, $$2}' Makefile
@@ -263,17 +263,23 @@ card-test: setup-system setup-qemu build ## the image, on computers that QEMU pl
 	@$(IS_IMAGE) || $(MAKE) --no-print-directory image
 	@SWIFT="$(SWIFT)" SHORT="$(SHORT)" PYTEST_ADDOPTS="$(ARGS)" Tests/run cards
 
-# An image from before there were slots. It is built once.
-OLD_CARDS := .build/$(OLD_COMMIT)-image
+# The image of an earlier commit. It is built once, with today's signing key.
+.build/%-image/card.img:
+	[ -d $(@D) ] || git clone --quiet --no-checkout . $(@D)
+	git -C $(@D) checkout --quiet $*
+	env -u MAKEFLAGS -u BASE $(MAKE) -C $(@D) image
+	ln -sf $$(cd $(@D) && ls .build/arm64/bramble-*-arm64.img) $@
 
-$(OLD_CARDS)/card.img:
-	[ -d $(OLD_CARDS) ] || git clone --quiet --no-checkout . $(OLD_CARDS)
-	git -C $(OLD_CARDS) checkout --quiet $(OLD_COMMIT)
-	env -u MAKEFLAGS -u BASE $(MAKE) -C $(OLD_CARDS) image
-	ln -sf $$(cd $(OLD_CARDS) && ls .build/arm64/bramble-*-arm64.img) $@
+# From before there were slots.
+OLD_CARD := .build/$(OLD_COMMIT)-image/card.img
 
-card-test-old: $(if $(OLD_IMAGE),,$(OLD_CARDS)/card.img) ## the manual's last flash, from an image of commit 9aff1511 (OLD_IMAGE=file: that image)
-	@OLD_IMAGE="$(abspath $(or $(OLD_IMAGE),$(OLD_CARDS)/card.img))" $(MAKE) --no-print-directory card-test ARGS="-k last_flash"
+card-test-old: $(if $(OLD_IMAGE),,$(OLD_CARD)) ## the manual's last flash, from an image of commit 9aff1511 (OLD_IMAGE=file: that image)
+	@OLD_IMAGE="$(abspath $(or $(OLD_IMAGE),$(OLD_CARD)))" $(MAKE) --no-print-directory card-test ARGS="-k last_flash"
+
+EARLIER_CARD := .build/3ce8ddad-image/card.img
+
+card-test-earlier: $(if $(EARLIER_IMAGE),,$(EARLIER_CARD)) ## update cards of commit 3ce8ddad, and roll them back (EARLIER_IMAGE=file: that image)
+	@EARLIER_IMAGE="$(abspath $(or $(EARLIER_IMAGE),$(EARLIER_CARD)))" $(MAKE) --no-print-directory card-test ARGS="-k card_earlier"
 
 system-test: setup-system setup-qemu build ## the package on machines with systemd, and the image in QEMU, hours (SHORT=1: a quarter of an hour; RESUME=1: what hasn't passed yet)
 	@.ci/setup-tools browser

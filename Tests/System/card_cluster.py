@@ -6,7 +6,7 @@ import json
 import time
 from collections.abc import Callable, Iterator
 
-from card_updates import Bundle, Workshop, slots
+from card_updates import Bundle, Workshop, serving, slots
 from cards import BOOT, customized, floating_address, page, switch_on
 from dhcp import Dnsmasq
 from guest import INTERVAL, Bench, Guest
@@ -149,7 +149,7 @@ def running(count: int, workshop: Workshop) -> Iterator[Cluster]:
     """So many new cards, whose writes are recorded in the workshop's folder."""
     card = customized(str(workshop.folder / "card.img"), "--key", "new")
     bench = RecordedBench(count, card)
-    with bench, Dnsmasq(bench), workshop.serving(bench) as downloads:
+    with bench, Dnsmasq(bench), serving(workshop.folder, bench) as downloads:
         for guest in bench.guests:
             assert isinstance(guest, RecordedGuest)
             workshop.prepare(guest)

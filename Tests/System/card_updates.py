@@ -130,24 +130,25 @@ class Workshop:
         subprocess.run([RECIPE / "bundle", root or self.root, boot, path], env=environment, check=True)
         return Bundle(path, version)
 
-    @contextlib.contextmanager
-    def serving(self, bench: Bench) -> Iterator[list[str]]:
-        """Serves the bundles at the client's address, and yields the list of the paths that were asked for."""
-        asked: list[str] = []
 
-        class Handler(http.server.SimpleHTTPRequestHandler):
-            def log_request(self, *_: object) -> None:
-                asked.append(self.path)
+@contextlib.contextmanager
+def serving(folder: Path, bench: Bench) -> Iterator[list[str]]:
+    """Serves a folder at the client's address, and yields the list of the paths that were asked for."""
+    asked: list[str] = []
 
-        handler = functools.partial(Handler, directory=str(self.folder))
-        with within(bench.client, lambda: http.server.ThreadingHTTPServer((SERVER, PORT), handler)) as server:
-            thread = threading.Thread(target=server.serve_forever)
-            thread.start()
-            try:
-                yield asked
-            finally:
-                server.shutdown()
-                thread.join()
+    class Handler(http.server.SimpleHTTPRequestHandler):
+        def log_request(self, *_: object) -> None:
+            asked.append(self.path)
+
+    handler = functools.partial(Handler, directory=str(folder))
+    with within(bench.client, lambda: http.server.ThreadingHTTPServer((SERVER, PORT), handler)) as server:
+        thread = threading.Thread(target=server.serve_forever)
+        thread.start()
+        try:
+            yield asked
+        finally:
+            server.shutdown()
+            thread.join()
 
 
 def helper_command(line: str, user: str = "bramble") -> str:

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from card_updates import Bundle, Workshop, ask, deadline, deliver, helper_command, restart, slots, without
+from card_updates import Bundle, Workshop, ask, deadline, deliver, helper_command, restart, serving, slots, without
 from cards import BOOT, failed_units, image
 from dhcp import Dnsmasq
 from firmware import BOOT_OFFSET
@@ -32,7 +32,7 @@ def workshop(tmp_path_factory) -> Iterator[Workshop]:
 @pytest.fixture(scope="module")
 def card(workshop) -> Iterator[Guest]:
     """A card of 8 GB in a Pi whose clock isn't set. Each test goes on with the slot that the previous one has left."""
-    with Bench(1, image()) as bench, Dnsmasq(bench), workshop.serving(bench):
+    with Bench(1, image()) as bench, Dnsmasq(bench), serving(workshop.folder, bench):
         (guest,) = bench.guests
         os.truncate(guest.card, SMALL_CARD)
         workshop.prepare(guest, IDLE)
@@ -196,7 +196,7 @@ def test_an_update_replaces_the_keys(card, workshop):
 def test_the_bundle_of_make_image_fits_its_image(workshop):
     built = Bundle(workshop.folder / "built", workshop.version)
     built.path.symlink_to(Path(image()).with_suffix(".raucb").resolve())
-    with Bench(1, image()) as bench, Dnsmasq(bench), workshop.serving(bench):
+    with Bench(1, image()) as bench, Dnsmasq(bench), serving(workshop.folder, bench):
         (guest,) = bench.guests
         power_on(guest)
         guest.run("systemctl stop bramble")
@@ -217,7 +217,7 @@ STEPS = {
 def test_power_cuts_at_each_write_to_the_boot_partition(workshop):
     """A random moment seldom hits these. The root is small, so that each round is short. It doesn't mount."""
     chance = random.Random(1)
-    with Bench(1, image()) as bench, Dnsmasq(bench), workshop.serving(bench):
+    with Bench(1, image()) as bench, Dnsmasq(bench), serving(workshop.folder, bench):
         (guest,) = bench.guests
         workshop.prepare(guest, IDLE)
         # The first cut comes while the card adds its partitions.
