@@ -25,8 +25,8 @@ def name_of(guest: Guest) -> str:
 
 
 def test_the_first_five_minutes_a_restart_and_a_forgotten_password(tmp_path: Path, monkeypatch) -> None:
-    monkeypatch.setattr("dashboard.TIMEOUT", 300_000)
-    monkeypatch.setattr("api_client.TIMEOUT", 300)
+    monkeypatch.setattr("harness.dashboard.TIMEOUT", 300_000)
+    monkeypatch.setattr("harness.api_client.TIMEOUT", 300)
     with Bench(2, image()) as bench, Dnsmasq(bench):
         # A restart ends QEMU, so that one boot serves for it and for the file on the card.
         switch_on(bench, "-no-reboot")

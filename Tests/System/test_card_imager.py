@@ -24,7 +24,7 @@ def flash(guest: Guest, version: str) -> None:
 
 
 def test_cards_from_imager_become_one_cluster_with_its_settings(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("api_client.TIMEOUT", 300)
+    monkeypatch.setattr("harness.api_client.TIMEOUT", 300)
     with Bench(2, image()) as bench, Dnsmasq(bench):
         for guest, version in zip(bench.guests, ("2.0.11", "1.9"), strict=True):
             flash(guest, version)
