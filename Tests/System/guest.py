@@ -274,6 +274,10 @@ class Bench(Lab):
 
     def __init__(self, guests: int, path: str, processors: int | None = None):
         super().__init__(0)
+        self.add_guests(guests, path, processors)
+
+    def add_guests(self, guests: int, path: str, processors: int | None) -> None:
+        """Cables so many, each with a copy of the image."""
         # Several with two each are slower than with one.
         self.processors = str(processors or (2 if guests == 1 else 1))
         self.tree = self._tree()

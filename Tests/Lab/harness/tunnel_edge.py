@@ -12,13 +12,14 @@ import contextlib
 import itertools
 import json
 import math
+import os
 import ssl
 import sys
 from pathlib import Path
 
 CONNECTOR_PORT = 7844
 # Seconds, as in cloudflared's QUIC connections.
-IDLE_TIMEOUT = 5
+IDLE_TIMEOUT = int(os.environ.get("STAND_IN_TIMEOUT", 5))
 SITE = "www.example.org"
 # The limit of the Free and Pro plans.
 MAX_BODY = 100_000_000

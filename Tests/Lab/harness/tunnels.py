@@ -26,6 +26,8 @@ SITE = "www.example.org"
 LINK, LINK_SECRET = "link.example.org", "link secret"
 MACHINES = {"amd64": 62, "arm64": 183}
 OWN, OTHER = ("arm64", "amd64") if platform.machine() == "aarch64" else ("amd64", "arm64")
+# What a node needs of this folder to run the stand-in for cloudflared.
+CONNECTOR_FILES = ("__init__.py", "cloudflared.py", "tunnel_edge.py")
 LAUNCHER = """
 #include <stdlib.h>
 #include <unistd.h>
@@ -34,6 +36,7 @@ int main(int count, char **words) {{
     for (int i = 1; i < count && i < 60; i++) all[i + 2] = words[i];
     setenv("STAND_IN_EDGE", "{edge}", 1);
     setenv("STAND_IN_VERSION", "{version}", 1);
+    setenv("STAND_IN_TIMEOUT", "{timeout}", 1);
     setenv("PYTHONPATH", "{script.parent.parent}", 1);
     return execv(all[0], all);
 }}
@@ -56,6 +59,8 @@ class Cloudflare:
 
     # Where the nodes find the stand-in for cloudflared.
     script = HERE / "cloudflared.py"
+    processor, compiler, python = OWN, "cc", sys.executable
+    idle_timeout = 5
 
     def __init__(self, internet: Internet) -> None:
         self.internet = internet
@@ -65,7 +70,8 @@ class Cloudflare:
         self.configure("http://localhost:7388", (LINK_SECRET,), LINK)
         self.release("1")
         certificate = internet.certificate(SITE, LINK, "github.com")
-        self.host.start(sys.executable, "-B", str(HERE / "tunnel_edge.py"), str(self.folder), *certificate, port=80)
+        command = (sys.executable, "-B", str(HERE / "tunnel_edge.py"), str(self.folder), *certificate)
+        self.host.start(*command, port=80, STAND_IN_TIMEOUT=str(self.idle_timeout))
 
     def configure(
         self, service: str = "http://localhost:7390", secrets: tuple[str, ...] = ("first secret",), hostname: str = SITE
@@ -82,11 +88,15 @@ class Cloudflare:
 
     def release(self, version: str) -> None:
         """Builds a version. The file for the other processor only has that one's ELF header."""
-        source = LAUNCHER.format(python=sys.executable, script=self.script, edge=self.host.address, version=version)
-        subprocess.run(["cc", "-x", "c", "-o", self.program(), "-"], input=source, text=True, check=True)
-        other = bytearray(self.program().read_bytes())
-        other[18] = MACHINES[OTHER]
-        self.program(OTHER).write_bytes(other)
+        source = LAUNCHER.format(
+            python=self.python, script=self.script, edge=self.host.address, version=version, timeout=self.idle_timeout
+        )
+        own = self.program(self.processor)
+        subprocess.run([self.compiler, "-x", "c", "-o", own, "-"], input=source, text=True, check=True)
+        (other,) = MACHINES.keys() - {self.processor}
+        program = bytearray(own.read_bytes())
+        program[18] = MACHINES[other]
+        self.program(other).write_bytes(program)
 
     def downloads(self) -> int:
         """How many files have been asked for."""
