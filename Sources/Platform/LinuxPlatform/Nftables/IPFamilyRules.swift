@@ -14,7 +14,9 @@ struct IPFamilyRules {
     static let synMatch = "tcp flags & (syn | ack | rst | fin) == syn"
     /// Lets forwarded ACKs and requests, but not uploads, pass this node's own responses in a priority qdisc. Otherwise,
     /// a full queue here adds to the round-trip time of all other nodes' connections, and limits their throughput.
-    private static let prioritizeShortPackets = "meta length <= 1200 meta priority set 0:6"
+    ///
+    /// pfifo_fast ignores the major number. With 0, a default fq_codel would use the heartbeats' flow.
+    private static let prioritizeShortPackets = "meta length <= 1200 meta priority set 7373:6"
     /// The floating addresses as an nft set literal.
     let floatingSet: String
     /// The indices of the other nodes that have an address of this IP version.
