@@ -3,31 +3,33 @@
 import contextlib
 import functools
 import json
+import os
 import subprocess
 import sys
 from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import cast
+from typing import Any, cast
 
 import time_server
-from card_cluster import set_long_timeouts
+from card_cluster import set_long_timeouts, succeed
 from card_updates import UNITS, Workshop
 from cards import BOOT, floating_address, image
-from dashboard.start import choose_password, make_it_yours
 from databases import DataSite
 from dhcp import POOL, Dnsmasq
 from guest import Bench, Guest
 from harness import tunnels
-from harness.dashboard import Dashboard, browser
+from harness.dashboard import PASSWORD, PORT, Dashboard, browser
 from harness.internet import Internet
 from harness.internet_homes import Home
-from lab import Result
+from lab import Answer, Result
 from machine import Machine, Rack
 from machine_homes import STAND_INS, Cloudflare, World
 from registry import HOST
 
 # Emulation makes a card this many times slower than a machine.
 SLOWDOWN = 12
+# With room for the engines, an image and a database.
+CARD_SIZE = 8 << 30
 # A card has no Python, which the stand-in for cloudflared needs. The engines' file is a root file system with one.
 PYTHON = {
     f"{UNITS}/opt-python.mount": "[Mount]\nWhat=/dev/disk/by-id/virtio-python\nWhere=/opt/python\nOptions=ro\n",
@@ -67,6 +69,13 @@ class CardHome(Bench, Home):
     @property
     def machines(self) -> list[Machine]:
         return cast(list[Machine], self.guests)
+
+    def http(self, *arguments: Any, **options: Any) -> Answer:  # noqa: ANN401
+        options.setdefault("timeout", 5 * SLOWDOWN)
+        return super().http(*arguments, **options)
+
+    def has_password(self) -> bool:
+        return bool(json.loads(self.http("/api/setup", self.floating, port=PORT).body)["has_password"])
 
     def wait_until(self, predicate: Callable[[], Result], what: str, timeout: float = 60) -> Result:
         return super().wait_until(predicate, what, min(3 * BOOT, timeout * SLOWDOWN))
@@ -126,16 +135,24 @@ class CardWorld(World):
                 lines = "".join(f"{key} = {json.dumps(value)}\n" for key, value in values.items())
                 text = text.replace(f"\n[{table}]\n", f"\n[{table}]\n{lines}")
             guest.write_boot("bramble.toml", text)
+            # Emulated cards may boot for longer than the browser can choose the first password.
+            guest.write_boot("admin-password.txt", PASSWORD)
+            os.truncate(guest.card, CARD_SIZE)
             drive = f"if=none,id=python,format=raw,readonly=on,file={self.engines}"
             guest.start("-drive", drive, "-device", "virtio-blk-pci,drive=python,serial=python", memory=1024)
         for guest in home.guests:
             guest.boot(BOOT)
         home.floating = floating_address(home)
+        home.wait_until(home.has_password, "it has the password")
         return home
 
     def add_data_site(self, name: str, count: int) -> DataSite:
         home = self.add_home(name, count)
         return DataSite(cast(Rack, home), self.registry, self.deb, home.machines)
+
+    def allow_slow_start(self, home: Home, app: str) -> None:
+        first = cast(CardHome, home).guests[0]
+        succeed(first, f"bramble config get app.{app}.path && bramble config set app.{app}.start_timeout 10min")
 
     @contextlib.contextmanager
     def restarting(self, site: DataSite, machine: Machine) -> Iterator[None]:
@@ -148,6 +165,5 @@ class CardWorld(World):
     @contextlib.contextmanager
     def open_dashboard(self, home: Home) -> Iterator[Dashboard]:
         with browser(home, cast(CardHome, home).floating) as dashboard:
-            make_it_yours(dashboard)
-            choose_password(dashboard)
+            dashboard.sign_in()
             yield dashboard

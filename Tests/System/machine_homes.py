@@ -169,6 +169,9 @@ class World:
         home.wait_formed()
         return site
 
+    def allow_slow_start(self, home: Home, app: str) -> None:
+        """Gives a new app more time to start, if the nodes are emulated."""
+
     @contextlib.contextmanager
     def restarting(self, site: DataSite, machine: Machine) -> Iterator[None]:
         """The body tells a node to restart. Waits until it has booted again."""

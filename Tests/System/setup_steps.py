@@ -229,14 +229,18 @@ def add_container(dashboard: Dashboard) -> None:
 # node-on-three-pis.md
 
 
-def run_in_turn(dashboard: Dashboard, folder: Path) -> None:
-    """Steps 2 and 3."""
+def drop_app(dashboard: Dashboard, folder: Path) -> None:
+    """Step 2."""
     visit(dashboard, "Apps")
     wait_for(dashboard.main, "Drop a new app here")
     drop(dashboard, folder)
     dashboard.button("Add and run it").click()
+
+
+def answer_in_turn(dashboard: Dashboard, app: str) -> None:
+    """Step 3."""
     wait_for(dashboard.main, "Your app is live")
-    visit(dashboard, "Apps", folder.name)
+    visit(dashboard, "Apps", app)
     open_dialog(dashboard, "Edit", more=True)
     field(dashboard, "Which Pi answers").select_option(label="Each in turn")
     submit(dashboard, "Save")

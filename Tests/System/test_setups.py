@@ -53,7 +53,9 @@ def test_a_node_server_answers_on_three_pis_in_turn(world, tmp_path):
     home = world.add_home("home", 3)
     site = Site(home, world.registry, home.machines)
     with world.open_dashboard(home) as dashboard:
-        steps.run_in_turn(dashboard, make_folder(tmp_path / "hello", {"server.js": HELLO}))
+        steps.drop_app(dashboard, make_folder(tmp_path / "hello", {"server.js": HELLO}))
+        world.allow_slow_start(home, "hello")
+        steps.answer_in_turn(dashboard, "hello")
         steps.set_read_only_password(dashboard, READ_ONLY_PASSWORD)
     site.wait_live("hello")
     with browser(home, home.floating) as dashboard:
@@ -84,6 +86,7 @@ def test_webhooks_deploy_a_site_and_an_app_that_survive_a_restart(world):
         steps.add_tunnel(dashboard, INSTALL + token())
         steps.follow_repository(dashboard, site.url, secrets["main-site"])
         steps.add_app_with_database(dashboard)
+        world.allow_slow_start(home, "shop")
         steps.add_engines(dashboard, world.engines)
         steps.follow_app(dashboard, shop.url, secrets["shop"])
         world.wait_served(URL, "PLUMS")
@@ -175,6 +178,7 @@ def test_a_cdn_finds_the_container_in_the_cloud_when_the_home_is_offline(world):
         cloud.install_and_join(world.deb, code)
         steps.get_certificate(dashboard, "home.example.org", "cloud.example.org")
         steps.add_container(dashboard)
+        world.allow_slow_start(home, "whoami")
     start_cdn(internet, SITE)
     world.wait_served(f"{URL}whoami/", "Hostname", "home")
     world.wait_served("https://cloud.example.org/whoami/", "Hostname", "cloud")
