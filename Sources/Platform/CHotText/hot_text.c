@@ -24,17 +24,18 @@ static void evict(uintptr_t start, uintptr_t end) {
     if (start < end) madvise((void *)start, end - start, MADVISE_DONTNEED_LOCKED);
 }
 
-// Evicts the read-only segments of a shared library, unless a takeover or a request uses it.
+// Evicts the read-only segments of a shared library, unless an idle node, a takeover or a request uses it.
 static int trim_library(struct dl_phdr_info *library, size_t size, void *context) {
-    static const char *const kept[] = {"/ld-",    "/libc.",  "/libm.",  "/libstdc++", "/libgcc",
-                                       "/libnft", "/libmnl", "/libgmp", "/libswift",  "/libFoundation"};
+    static const char *const kept[] = {"/ld-",    "/libc.",  "/libm.",    "/libstdc++",  "/libgcc",   "/libnft",
+                                       "/libmnl", "/libgmp", "/libgpiod", "/libsystemd", "/libswift", "/libFoundation"};
     const char *name = strrchr(library->dlpi_name, '/');
     // The executable and the vDSO have no path.
     if (!name) return 0;
     for (size_t index = 0; index < sizeof kept / sizeof *kept; index++) {
         if (strncmp(name, kept[index], strlen(kept[index])) == 0) return 0;
     }
-    for (size_t index = 0; index < library->dlpi_phnum; index++) {
+    // The first segment has the headers that this loop reads, so it goes last.
+    for (size_t index = library->dlpi_phnum; index-- > 0;) {
         const ElfW(Phdr) *segment = &library->dlpi_phdr[index];
         uintptr_t start = library->dlpi_addr + segment->p_vaddr;
         if (segment->p_type == PT_LOAD && !(segment->p_flags & PF_W)) evict(start, start + segment->p_memsz);
