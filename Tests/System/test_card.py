@@ -99,8 +99,8 @@ def test_the_root_is_never_written_and_the_data_partition_is_as_large_as_the_car
 def test_memory_of_an_idle_node(three):
     guest = three.guests[0]
     used = {line.split(":")[0]: int(line.split()[1]) for line in guest.run("cat /proc/meminfo").splitlines()}
-    # What could be used again at once is not in use.
-    total = (used["MemTotal"] - used["MemAvailable"]) / 1024
+    # MemAvailable would also count the kernel's reserve of free pages as used.
+    total = (used["MemTotal"] - sum(used[name] for name in ("MemFree", "Active(file)", "Inactive(file)", "KReclaimable"))) / 1024
     daemon = int(guest.run("grep VmRSS /proc/$(systemctl show -P MainPID bramble)/status").split()[1]) / 1024
     print(f"in use: {total:.0f} MiB, of which the daemon has {daemon:.0f}")
     assert total - daemon < 90 and 0 < daemon < 55, used
