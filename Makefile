@@ -306,8 +306,9 @@ bench-profile: setup-bench $(MEASURED) ## profiles of requests beside the peers,
 bench-counts: setup-lab $(MEASURED) ## allocations, retains and instructions per request, a minute
 	@exec $(BENCH) -m bench.request_counts
 
-hot-text: setup-lab $(MEASURED) ## list the functions that a node keeps in memory, after larger changes to them; five minutes
-	@$(BENCH) -m bench.hot_text && rm -f $(RELEASE)
+hot-text: setup-qemu $(MEASURED) ## list the functions that a node keeps in memory, after larger changes to them; 20 minutes after the image
+	@$(IS_IMAGE) || $(MAKE) --no-print-directory image QUICK=1
+	@$(BENCH) Tests/System/hot_text.py && rm -f $(RELEASE) .build/*/swift/*/release/bramble
 
 bench-instructions: setup-bench ## instructions per request of the build for a Pi, and its choice of cipher, by emulation
 	@$(MAKE) --no-print-directory cross ARCH=arm64
