@@ -164,6 +164,7 @@ class CardWorld(World):
 
     @contextlib.contextmanager
     def open_dashboard(self, home: Home) -> Iterator[Dashboard]:
-        with browser(home, cast(CardHome, home).floating) as dashboard:
+        # Without a GPU, a spinner takes half of a processor from the cards.
+        with browser(home, cast(CardHome, home).floating, reduced_motion="reduce") as dashboard:
             dashboard.sign_in()
             yield dashboard
