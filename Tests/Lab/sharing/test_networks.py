@@ -147,7 +147,7 @@ def test_downloads_from_the_leader_do_not_delay_the_other_nodes():
         times = {node.name: [] for node in lab.nodes}
         with children.start(lab.client, "downloads", leader.address, 24, 30, 0) as downloads:
             lab.wait_until(lambda: lab.traffic()[leader.name][0] > 20_000_000, "the leader's link is full")
-            while min(map(len, times.values())) < 15:
+            for _ in range(60):
                 began = time.monotonic()
                 answer = lab.http()
                 times[answer.headers["x-served-by"]].append(time.monotonic() - began)
