@@ -85,7 +85,6 @@ def test_a_folder_runs_in_the_image_that_bramble_proposes(deb):
 @pytest.mark.longest(600)
 def test_a_lone_server_js_works_with_one_drop_and_one_click(deb, tmp_path):
     with site_of(3, deb) as site, open_dashboard(site.rack) as dashboard:
-        site.registry.push("node", "docker.io/library/node:22-slim")
         site.registry.push("whoami", WHOAMI)
         dashboard.go("apps")
         dashboard.button("Try a sample").click()
@@ -98,6 +97,9 @@ def test_a_lone_server_js_works_with_one_drop_and_one_click(deb, tmp_path):
         dashboard.page.locator(".upload [name=archive]").set_input_files(tmp_path / "server.js")
         expect(dashboard.page.locator(".upload")).to_contain_text("This looks like Node.js")
         dashboard.button("Add and run it").click()
+        expect(dashboard.page.locator(".upload")).to_contain_text("has no image node:22-slim")
+        site.registry.push("node", "docker.io/library/node:22-slim")
+        dashboard.button("Try again").click()
         expect(dashboard.page.locator(".upload .image-progress")).to_be_visible()
         expect(dashboard.page.locator(".upload[data-state=done]")).to_contain_text("Your app is live", timeout=300_000)
         assert all(site.get("/server/", machine).startswith("Hello") for machine in site.machines)

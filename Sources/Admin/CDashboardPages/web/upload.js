@@ -205,7 +205,8 @@ export function publisher({ site, app, isNewApp, title, allowsDraft, onpublished
       : errorMessage(error).replace(/Check that the command[^.]*/, "Pack it again");
     const found = offers(/** @type {{startPages?: string[]}} */ (error).startPages ?? [], context);
     const { log } = /** @type {{log?: string}} */ (error);
-    const mayRetry = source && error instanceof APIError && error.status !== 422;
+    // An image's download or an app's build may succeed with the same files.
+    const mayRetry = source && error instanceof APIError && (error.status !== 422 || findApp(latest("status"), target.app)?.image);
     const retry = () => answer({ force: isIncomplete || target.force });
     return [
       h("span", { class: ["tile large", isIncomplete ? "warn" : "bad"] }, icon(isIncomplete ? "warning" : "error")),
