@@ -239,7 +239,8 @@ def drop_app(dashboard: Dashboard, folder: Path) -> None:
 
 def answer_in_turn(dashboard: Dashboard, app: str) -> None:
     """Step 3."""
-    wait_for(dashboard.main, "Your app is live")
+    expect(dashboard.main).to_contain_text(re.compile("Your app is live|This wasn't published"), timeout=PATIENCE)
+    expect(dashboard.main).to_contain_text("Your app is live")
     visit(dashboard, "Apps", app)
     open_dialog(dashboard, "Edit", more=True)
     field(dashboard, "Which Pi answers").select_option(label="Each in turn")

@@ -245,7 +245,8 @@ def browser(lab: Lab, address: str = FLOATING, port: int = PORT, **options: Any)
                 _serve_pages(dashboard.page, dashboard.origin, Path(pages), policy)
             try:
                 yield dashboard
-            except Exception as error:
+            # A test's timeout isn't an Exception.
+            except BaseException as error:
                 error.add_note(f"The browser's errors: {dashboard.errors}")
                 with contextlib.suppress(Exception):
                     text = " | ".join(filter(None, dashboard.page.inner_text("body", timeout=5000).splitlines()))
