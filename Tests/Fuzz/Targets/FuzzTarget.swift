@@ -31,7 +31,7 @@ struct FuzzTarget: Sendable, CustomStringConvertible {
         datagram, conversation, gossip, membership, advertisement, sealedAdvertisement, arp, neighbour, dhcpMessage,
         dhcpFrame, dhcpClient, messages, node, manifest, configuration, request, texts, control, rawPacket, pairing,
         stun, natpmp, ssdp, upnp, probeRequest,
-        body, frames, headerBlocks, certificateFile, listLine, certificateRequest, streamFrame,
+        body, frames, headerBlocks, responseBlocks, certificateFile, listLine, certificateRequest, streamFrame,
         siteMessage, keptSite, siteReplication, exchange, sitePaths, redirects, headers, netlify,
         dnsMessage, xmlDocument, providerResponse, bucketResponse, encodedObject,
         appRequest, appAnswer, requestFraming, answerFraming, upstreamReports, appNotes, settingEdit,

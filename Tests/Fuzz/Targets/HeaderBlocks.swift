@@ -39,6 +39,30 @@ extension FuzzTarget {
         }
     }
 
+    /// The response headers of one connection, one field for two bytes. swift-nio-http2's decoder must get them back.
+    static let responseBlocks = FuzzTarget("response-blocks", maxLength: 600) {
+        [[0, 3, 5, 40, 0, 3, 10, 200, 15, 9, 5, 40, 16, 0, 0, 3]]
+    } check: { bytes throws(Violation) in
+        let names = ["etag", "x-mine", "access-control-allow-origin", "set-cookie"]
+        var (table, input) = (HPACKEncoderTable(), InputReader(bytes))
+        var decoder = NIOHPACK.HPACKDecoder(allocator: ByteBufferAllocator())
+        while !input.isEmpty {
+            let (kind, length) = (input.readNumber(below: 4 * names.count + 1), Int(input.readByte()))
+            guard kind < 4 * names.count else {
+                table.setLimit(length << 5)
+                continue
+            }
+            // The first two have the shortest Huffman codes.
+            let value = String(repeating: ["0", "a", "~", "ö"][kind / names.count], count: length)
+            let fields = [(":status", "200"), (names[kind % names.count], value)]
+            var block = ByteBuffer()
+            table.startBlock(in: &block)
+            table.write(HPACKResponseEncoder.encode(fields), to: &block)
+            let decoded = (try? decoder.decodeHeaders(from: &block))?.map { [$0.name, $0.value] }
+            try require(decoded == fields.map { [$0.0, $0.1] }, "sent: \(fields), decoded: \(decoded ?? [])")
+        }
+    }
+
     /// Checks that a value survives Huffman encoding and decoding.
     private static func checkRoundTrip(_ value: [UInt8]) throws(Violation) {
         var (encoded, decoded) = (ByteBuffer(), [UInt8]())
