@@ -25,6 +25,7 @@ from shell_app import PROGRAM, App
 
 WORK = Path(PROJECT, ".build", HOST)
 KEY = WORK / "engines/test-key.pem"
+KEYRING = "/usr/share/bramble/keyring.pem"
 EXT4_IOC_SHUTDOWN, NO_LOG_FLUSH = 0x8004587D, 2
 # The number of faults in a test of mixed faults. A test of one kind has two.
 FAULTS = int(os.environ.get("FAULTS") or 7)
@@ -84,8 +85,9 @@ class DataSite(Site):
             shutil.copytree(machine.site_path, machine.path("/card/bramble/site"))
         engines()
         os.makedirs(machine.path("/usr/share/bramble"), exist_ok=True)
-        keyring = machine.path("/usr/share/bramble/keyring.pem")
-        subprocess.run(["openssl", "x509", "-in", KEY, "-out", keyring], check=True)
+        # The package of a release has its own.
+        machine.run("dpkg-divert", "--local", "--no-rename", KEYRING, check=True)
+        subprocess.run(["openssl", "x509", "-in", KEY, "-out", machine.path(KEYRING)], check=True)
         self.registry.trust(machine)
         machine.write_configuration()
         machine.install(self.deb)
