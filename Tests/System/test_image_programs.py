@@ -83,7 +83,7 @@ def test_a_folder_runs_in_the_image_that_bramble_proposes(deb):
 
 
 @pytest.mark.longest(600)
-def test_a_lone_server_js_works_with_one_drop_and_one_click(deb, tmp_path):
+def test_a_lone_server_js_needs_one_drop_even_if_the_first_pull_fails(deb, tmp_path):
     with site_of(3, deb) as site, open_dashboard(site.rack) as dashboard:
         site.registry.push("whoami", WHOAMI)
         dashboard.go("apps")
