@@ -76,7 +76,8 @@ def test_one_node_looks_and_tells_the_owner_who_installs_with_one_command(lab):
         config(node, "set", "update.from", server.feed)
         for other in lab.nodes:
             wait_status(other, "available", "2.0")
-        lab.wait_until(lambda: services.events() == [("update_available", "2.0", "raised")], "the alert arrives")
+        alert = [("update_available", "2.0", "raised")]
+        lab.wait_until(lambda: services.events() == alert, "the alert arrives")
         assert "Version 2.0 is available" in run(node, "events").stdout
         for other in lab.nodes:
             other.stop()
@@ -84,7 +85,8 @@ def test_one_node_looks_and_tells_the_owner_who_installs_with_one_command(lab):
         lab.stays_true(
             lambda: server.requests == [("update.json", 0)], "there is one look a day, and no download", QUIET
         )
-        assert len(services.events()) == 1
+        # A cold start can leave the address down for longer than this short delay, which is another alert.
+        assert [event for event in services.events() if event[0] != "address_down"] == alert
         start_update(lab.nodes[1])
         wait_stored(content, *lab.nodes)
         assert server.downloads == [0] and "available" not in update_status(node)
