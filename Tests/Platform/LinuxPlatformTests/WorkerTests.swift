@@ -1,3 +1,4 @@
+import Foundation
 import Glibc
 import Synchronization
 import Testing
@@ -59,6 +60,20 @@ struct WorkerTests {
         }
         try await start().exited()
         #expect(reference == nil)
+        withExtendedLifetime(never) {}
+    }
+
+    @Test("the stack doesn't grow from step to step")
+    func stackDepth() async throws {
+        let never = try EventFD()
+        let (depths, continuation) = AsyncStream.makeStream(of: Int.self)
+        var count = 0
+        try Worker(name: "test", watching: never.descriptor) {
+            count += 1
+            continuation.yield(Thread.callStackReturnAddresses.count)
+            return count == 10 ? .stop : .wait(until: .zero)
+        }
+        #expect(await depths.prefix(10).reduce(into: Set<Int>()) { $0.insert($1) }.count == 1)
         withExtendedLifetime(never) {}
     }
 

@@ -13,12 +13,17 @@ public final class Worker: Sendable {
         case stop
     }
 
+    /// A closure directly in a `Mutex` gains two reabstraction thunks with each `withLock`, until the stack overflows.
+    private struct Step {
+        let run: () -> Next
+    }
+
     let name: String
     let isBackground: Bool
     /// An epoll instance that is readable when a step is due.
     let events: Descriptor
     private let timer: Descriptor
-    private let step: Mutex<(() -> Next)?>
+    private let step: Mutex<Step?>
     private let exit = AsyncStream.makeStream(of: Never.self)
 
     /// Runs `step` soon, and then as it asks. The worker lives until it returns ``Next/stop``.
@@ -40,7 +45,7 @@ public final class Worker: Sendable {
         (self.name, self.isBackground) = (name, isBackground)
         self.events = events
         self.timer = timer
-        self.step = Mutex(step)
+        self.step = Mutex(Step(run: step))
         setTimer(.zero)
         try WorkerPool.shared.get().add(self)
     }
@@ -54,7 +59,7 @@ public final class Worker: Sendable {
     /// Returns false after the last step.
     func runStep() -> Bool {
         step.withLock { step in
-            guard case .wait(let deadline) = step?() else {
+            guard case .wait(let deadline) = step?.run() else {
                 step = nil
                 exit.continuation.finish()
                 return false
