@@ -6,5 +6,11 @@ public enum TextSegment {
     ///
     /// A page fault maps at least 64 KiB, and locked memory would keep them forever. So the release build links that
     /// code together (`make hot-text`). Other pages are faulted back in when used, nearly always from the page cache.
-    public static func trim() { bramble_trim_text() }
+    /// Call it on a thread with normal scheduling.
+    public static func trim() {
+        // This takes the mmap lock, so avoid priority inversion for the node thread.
+        _ = RealTime.setPriority(1)
+        defer { RealTime.dropPriority() }
+        bramble_trim_text()
+    }
 }
