@@ -41,6 +41,17 @@ import Testing
         #expect(defaults.command.hasSuffix("npm run build") == isBuilt && defaults.folder == (isBuilt ? "dist" : ""))
     }
 
+    @Test(arguments: [true, false])
+    func aBundlersProjectIsBuiltWithNetlifysSettings(needsImage: Bool) {
+        let files = [
+            "package.json": #"{"scripts": {"build": "b"}, "devDependencies": {"vite": "1"}}"#, "index.html": "",
+            "netlify.toml": "build = { command = 'npm run build:prod', publish = 'build' }",
+        ]
+        let defaults = SourceDefaults(for: SourceSettings(), files: files) { _ in needsImage }
+        #expect(defaults.command == "npm run build:prod" && defaults.folder == "build" && defaults.note == nil)
+        #expect(defaults.image.isEmpty != needsImage)
+    }
+
     @Test(arguments: [".", "../out"])
     func aBuildWithoutAFolderOfItsOwnIsNotTaken(folder: String) {
         #expect(settings(["netlify.toml": "build = { command = 'make', publish = '\(folder)' }"]) == ["", ""])

@@ -25,6 +25,12 @@ struct SourceDefaults: Sendable {
         let base = Self.join(root, netlify?.base ?? "")
         let hugo = HugoProject(files, folder: base)
         hugoVersion = netlify?.environment["HUGO_VERSION"].flatMap { HugoVersion($0) } ?? hugo.version
+        let recipe = source.app.isEmpty && base.isEmpty ? ProjectRecipe.recognize(files) : nil
+        // These generators' top-level index.html is a source. Any other may be the finished page.
+        let pageIsSource = source.folder.isEmpty && ["Jekyll", "Vite", "Parcel"].contains(recipe?.name)
+        func hasFinishedPage(in folder: String) -> Bool {
+            files[Self.join(folder, "index.html")] != nil && !(pageIsSource && folder.isEmpty)
+        }
 
         if command.isEmpty, source.app.isEmpty {
             let hasPage = files[Self.join(base, "index.html")] != nil
@@ -32,7 +38,7 @@ struct SourceDefaults: Sendable {
             let output = netlify?.publish ?? (hugo.isSite && !build.isEmpty ? hugo.outputFolder : "")
             // Netlify once took `publish` from the repository's root.
             let made = Self.join(output).hasPrefix(base + "/") ? Self.join(output) : Self.join(base, output)
-            if files[Self.join(folder, "index.html")] == nil {
+            if !hasFinishedPage(in: folder) {
                 adopt(
                     build.isEmpty ? "" : Self.preamble(base, netlify?.environment ?? [:]) + build,
                     folder: folder.isEmpty || isCommitted ? made : folder)
@@ -42,17 +48,14 @@ struct SourceDefaults: Sendable {
                     + "in netlify.toml, copy them to the source's build and folder."
             }
         }
-        if source.app.isEmpty, base.isEmpty, let recipe = ProjectRecipe.recognize(files), recipe.kind == .site,
-            !image.isEmpty || needsImage(recipe)
-        {
-            adopt(recipe, hasPage: files[Self.join(folder, "index.html")] != nil)
+        if let recipe, recipe.kind == .site, !image.isEmpty || needsImage(recipe) {
+            adopt(recipe, hasPage: hasFinishedPage(in: folder))
         }
         usesHugo = !command.isEmpty && (hugo.isSite || command.split { !$0.isLetter }.contains("hugo"))
     }
 
     private mutating func adopt(_ recipe: ProjectRecipe, hasPage: Bool) {
-        // These generators' index.html is a source. Any other may be the finished page.
-        if command.isEmpty, hasPage, !["Jekyll", "Vite", "Parcel"].contains(recipe.name) || !folder.isEmpty {
+        if command.isEmpty, hasPage {
             note = note ?? "The files are published as they are. \(recipe.advice(for: "[[source]]"))"
             return
         }
