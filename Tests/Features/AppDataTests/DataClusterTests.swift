@@ -63,7 +63,7 @@ struct DataClusterTests {
 
     @Test("A takeover gets the last primary, or else the latest checkpoint, or else the generation before")
     func survivor() {
-        let first = DataPlan(founder: Self.nodes[0], major: 17)
+        let first = DataPlan(founder: Self.nodes[0], major: 17, for: [])
         let second = first.successor(founder: Self.nodes[0], parent: first.generation)
         let copies = zip(Self.nodes, [5, 7, 9] as [UInt64]).map { ($0, [first.generation: $1]) }
         #expect(Survivor(among: copies, plan: first, last: cluster(tags: ["", "", ""]))?.node == Self.nodes[1])
@@ -72,7 +72,15 @@ struct DataClusterTests {
         #expect(
             Survivor(among: copies + [(Self.nodes[0], [second.generation: 1])], plan: second, last: nil)?.node
                 == Self.nodes[0])
-        #expect(Survivor(among: copies, plan: DataPlan(founder: Self.nodes[0], major: 17), last: nil) == nil)
+        #expect(Survivor(among: copies, plan: DataPlan(founder: Self.nodes[0], major: 17, for: []), last: nil) == nil)
+    }
+
+    @Test func aNodeOfAnEarlierVersionKeepsTheFirstPlanOnItsPorts() throws {
+        let text = #"{"isReady":true,"checkpoints":{},"seesPrimary":false,"hasRoom":true}"#
+        let earlier = try JSONCoding.decode(GetDataSupport.Output.self, from: text.utf8)
+        let current = GetDataSupport.Output(isReady: true, checkpoints: [:], seesPrimary: false, kept: nil)
+        #expect(DataPlan(founder: Self.nodes[0], major: 17, for: [current, current]).ports.etcd == 7440)
+        #expect(DataPlan(founder: Self.nodes[0], major: 17, for: [current, earlier]).ports.etcd == 7390)
     }
 
     @Test("The first stored plan still gives the same passwords. A later generation keeps them, but has other keys")

@@ -17,6 +17,8 @@ struct GetDataSupport: ControlOperation {
         /// The earlier generations whose data it keeps, oldest first.
         let kept: [String]?
         var hasRoom = DataHelper.hasRoom
+        /// Nil from earlier versions, which ignore a plan's ports.
+        var readsPorts: Bool? = true
     }
 
     static let signature = Signature.flat("data-support", output: ["support"])

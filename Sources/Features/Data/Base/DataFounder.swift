@@ -29,7 +29,8 @@ struct DataFounder {
                 ready.count == answers.count || readySince.map({ $0.duration(to: now) > Self.maxWait }) == true,
                 context.node.records.dataPlan == nil
             else { return }
-            await context.node.setValue(DataPlan(founder: node.session.node, major: major), at: DataPlan.key)
+            let plan = DataPlan(founder: node.session.node, major: major, for: answers.map(\.support))
+            await context.node.setValue(plan, at: DataPlan.key)
         }
     }
 }

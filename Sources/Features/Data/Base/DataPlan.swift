@@ -59,8 +59,9 @@ struct DataPlan: Codable, Hashable, Sendable {
         return (first, first &+ 1, first &+ 2, first &+ 3)
     }
 
-    init(founder: NodeID, major: Int) {
-        firstPort = 7440
+    /// Makes the first plan for the nodes that gave `answers`. It has the earlier ports if one of them needs those.
+    init(founder: NodeID, major: Int, for answers: [GetDataSupport.Output]) {
+        firstPort = answers.allSatisfy { $0.readsPorts == true } ? 7440 : nil
         (number, nonce, secret) = (1, Self.random(bytes: 8), Self.random(bytes: 32))
         (self.founder, self.major) = ("\(founder)", major)
     }
