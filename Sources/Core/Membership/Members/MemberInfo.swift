@@ -139,7 +139,8 @@ public struct MemberInfo: Sendable, Hashable {
         set { set(capability: 2, newValue) }
     }
 
-    /// Whether the member takes one peer's word that all have the same records. Set it after `protectedPathsHash`.
+    /// Whether the member accepts a collector's agreement in place of each peer's summary.
+    /// Set it after `protectedPathsHash`.
     public var readsAgreements: Bool {
         get { (capabilities ?? 0) & 8 != 0 }
         set { set(capability: 8, newValue) }

@@ -8,7 +8,7 @@ public struct SiteMember: Hashable, Sendable {
     public let session: Session
     /// Whether the member responds. A suspect member is not waited for.
     public var isAlive: Bool
-    /// Whether the member's version lets a collector speak for all nodes' records.
+    /// Whether the member's version accepts a collector's agreement in place of each peer's summary.
     public var readsAgreements: Bool
 
     /// Creates a member.
