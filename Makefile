@@ -281,11 +281,13 @@ EARLIER_CARD := .build/3ce8ddad-image/card.img
 card-test-earlier: $(if $(EARLIER_IMAGE),,$(EARLIER_CARD)) ## update cards of commit 3ce8ddad, and roll them back (EARLIER_IMAGE=file: that image)
 	@EARLIER_IMAGE="$(abspath $(or $(EARLIER_IMAGE),$(EARLIER_CARD)))" $(MAKE) --no-print-directory card-test ARGS="-k card_earlier"
 
-system-test: setup-system setup-qemu build ## the package on machines with systemd, and the image in QEMU, hours (SHORT=1: a quarter of an hour; RESUME=1: what hasn't passed yet)
+EARLIER_PROGRAM := $(if $(SHORT),,.build/old/3ce8ddad/bramble)
+
+system-test: setup-system setup-qemu build $(EARLIER_PROGRAM) ## the package on machines with systemd, and the image in QEMU, hours (SHORT=1: a quarter of an hour; RESUME=1: what hasn't passed yet)
 	@.ci/setup-tools browser
 	@$(IS_IMAGE) || $(MAKE) --no-print-directory image
 	@PATH="$(TOOLCHAIN):$$PATH" SWIFT="$(SWIFT)" ARCH=amd64 SHORT="$(SHORT)" PYTEST_ADDOPTS="$(ARGS)" \
-	    Tests/run $(if $(SHORT),here machines-here system-here cards,cross package machines system cards)
+	    BRAMBLE_OLD="$(abspath $(EARLIER_PROGRAM))" Tests/run $(if $(SHORT),here machines-here system-here cards,cross package machines system cards)
 
 # The binary that they measure: the release build, unless BRAMBLE names one. OLD names an earlier one to run next to it.
 BENCH     = $(LAB) BRAMBLE="$(abspath $(or $(BRAMBLE),$(RELEASE)))" BRAMBLE_OLD="$(abspath $(OLD))" $(PYTHON)

@@ -1,7 +1,6 @@
 """What the owner does with the apps' databases: the real engines, with the settings that Bramble ships."""
 
 import json
-import os
 import shutil
 from pathlib import Path
 
@@ -9,9 +8,9 @@ import psycopg2
 import pytest
 from containers import WHOAMI
 from databases import KEY, data_site, engines, sign
+from earlier_program import install_earlier_program, needs_earlier_program
 from harness.dashboard import expect, open_dashboard
 from namespace import within
-from node import BRAMBLE_OLD
 
 LETTERS = "create table letters (text text); insert into letters values ('Grüße'); select lo_from_bytea(0, 'scan')"
 READ = "select string_agg(text, ' ') from letters"
@@ -238,7 +237,7 @@ def test_the_dashboard_gives_an_app_a_database_and_takes_over(deb):
         expect(page.locator("main")).to_contain_text("One Pi has the only copy")
 
 
-@pytest.mark.skipif(not BRAMBLE_OLD, reason="BRAMBLE_OLD names no program of commit 3ce8ddad")
+@needs_earlier_program
 def test_an_older_node_never_runs_the_app_without_its_database(deb):
     with data_site(2, deb) as site:
         new, old = site.machines
@@ -246,8 +245,7 @@ def test_an_older_node_never_runs_the_app_without_its_database(deb):
         site.bramble("forget", old.name)
         site.add_engines()
         site.add_app("shop")
-        os.remove(old.path("/usr/bin/bramble"))
-        shutil.copy(BRAMBLE_OLD, old.path("/usr/bin/bramble"))
+        install_earlier_program(old)
         old.systemctl("start", "bramble")
         site.wait_for_condition("app_missing", old.name)
         is_active = ("systemctl", "is-active", "bramble-app@shop")

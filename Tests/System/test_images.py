@@ -2,14 +2,14 @@
 
 import json
 import os
-import shutil
 import signal
 
 import pytest
 from containers import IMAGES, WHOAMI, Site, add_home, site_of
+from earlier_program import install_earlier_program, needs_earlier_program
 from harness.dashboard import PORT
 from lab import FLOATING
-from node import BRAMBLE_OLD, NoAnswer
+from node import NoAnswer
 
 VOLUME = ["--config.volume=/data"]
 
@@ -299,12 +299,11 @@ def test_the_copies_of_a_service_reach_each_other_by_name(deb):
         assert f"Hostname: {second.name}.internal" in answer.body.decode()
 
 
-@pytest.mark.skipif(not BRAMBLE_OLD, reason="BRAMBLE_OLD names no program of commit 3ce8ddad")
+@needs_earlier_program
 def test_an_older_node_passes_requests_on_and_leaves_the_release_alone(deb):
     with site_of(2, deb) as site:
         new, old = site.machines
-        os.remove(old.path("/usr/bin/bramble"))
-        shutil.copy(BRAMBLE_OLD, old.path("/usr/bin/bramble"))
+        install_earlier_program(old)
         # The older node becomes the worker.
         for machine in (old, new):
             machine.systemctl("restart", "bramble")
