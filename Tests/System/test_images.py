@@ -8,6 +8,7 @@ import pytest
 from containers import IMAGES, WHOAMI, Site, add_home, site_of
 from earlier_program import install_earlier_program, needs_earlier_program
 from harness.dashboard import PORT
+from harness.visitor_checks import ROUND, problems
 from lab import FLOATING
 from node import NoAnswer
 
@@ -259,10 +260,10 @@ def test_a_damaged_image_is_unpacked_again_and_a_backup_has_the_volumes(deb):
 def test_a_pull_and_a_rollout_go_on_without_their_node(deb):
     with site_of(3, deb) as site:
         site.registry.push("nginx", "docker.io/library/nginx:latest")
-        site.registry.bytes_per_second = 2e6
+        site.registry.bytes_per_second = 3e5
         site.add("web", image="nginx")
-        site.rack.wait_until(lambda: site.image("web").get("done_bytes", 0) > 2e6, "the status shows the download")
-        assert "app_down" not in {item["code"] for item in site.first.status().report.get("conditions", [])}
+        site.rack.wait_until(lambda: site.image("web").get("done_bytes", 0) > 1e6, "the status shows the download")
+        site.rack.stays_true(lambda: not problems(site.first), "a first download is no problem", 2 * ROUND)
         puller = next(machine for machine in site.machines if machine.name == site.image("web")["node"])
         site.rack.pull(puller)
         site.registry.bytes_per_second = None

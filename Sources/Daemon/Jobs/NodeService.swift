@@ -1,5 +1,6 @@
 internal import Alerting
 internal import Balancing
+internal import ControlAPI
 internal import Exchange
 internal import FeatureKit
 internal import Logging
@@ -36,8 +37,11 @@ struct NodeService: ServiceAccess {
 
     func unavailableApps(at now: Instant) -> [String] {
         let snapshot = daemonState.snapshot
-        let conditions = snapshot.appSupervisor?.conditions(snapshot.view, at: now) ?? []
-        return conditions.filter { [.appDown, .appMissing].contains($0.code) }.map(\.subject)
+        guard let supervisor = snapshot.appSupervisor, let node = snapshot.view.node else { return [] }
+        let failed = supervisor.conditions(snapshot.view, at: now).filter { [.appDown, .appMissing].contains($0.code) }
+        // An app that waits for its first image or for its folder has neither condition.
+        let waiting = supervisor.statuses(of: node, at: now).filter { Set($0.upstreams.map(\.state)) == [.down] }
+        return failed.map(\.subject) + waiting.map(\.name)
     }
 
     func appHealth(on node: NodeID) -> [String: Bool] {
