@@ -3,6 +3,7 @@
 import json
 import os
 import signal
+from pathlib import Path
 
 import pytest
 from containers import IMAGES, WHOAMI, Site, add_home, site_of
@@ -151,6 +152,18 @@ def test_another_home_shows_why_a_start_has_failed_and_an_outdated_start_is_no_f
 
         site.add("shop", image="you/misplaced:1", start_timeout="8s")
         other.wait_for_problem("shop", "listens on port 81, not on 80")
+
+
+def test_a_container_gets_no_requests_while_its_network_starts(deb):
+    with site_of(1, deb) as site:
+        site.registry.push("whoami", "docker.io/you/misplaced:1", config=["--config.env=WHOAMI_PORT_NUMBER=81"])
+        slow = Path(site.first.path("/usr/sbin/nft"))
+        slow.rename(slow.with_suffix(".real"))
+        slow.write_text('#!/bin/sh\nsleep 2\nexec /usr/sbin/nft.real "$@"\n', encoding="ascii")
+        slow.chmod(0o755)
+        site.add("shop", image="you/misplaced:1", start_timeout="8s")
+        site.wait_for_problem("shop", "listens on port 81, not on 80")
+        assert "the app shop answers" not in site.first.journal()
 
 
 def test_a_full_card_is_found_before_the_download(deb):

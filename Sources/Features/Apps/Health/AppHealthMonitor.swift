@@ -202,11 +202,7 @@ final class AppHealthMonitor: Sendable {
     }
 
     private static func run(_ check: inout UpstreamHealthCheck, of app: Configuration.App) async -> UpstreamProblem? {
-        guard app.container.isEnabled else { return await check.run() }
-        guard let sockets = ContainerSockets(of: app.name) else {
-            // pasta listens first, and requests are waiting for a copy that has moved.
-            return app.folder == nil ? await check.run() : .connectionRefused
-        }
+        guard app.container.isEnabled, let sockets = ContainerSockets(of: app.name) else { return await check.run() }
         guard sockets.isListening else { return .connectionRefused }
         return app.healthCheckPath.isEmpty ? nil : await check.run()
     }

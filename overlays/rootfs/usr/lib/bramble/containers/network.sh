@@ -67,6 +67,8 @@ start_network() {
     holder=$!
     until [ "$(<"/proc/$holder/comm")" = sleep ]; do kill -0 "$holder" && sleep 0.01 || return; done
     in_network sh -c 'echo 0 >/proc/sys/net/ipv4/ip_unprivileged_port_start' || return
+    # pasta accepts every connection, so from its start on, the daemon must look at the container's sockets instead.
+    [ "$1" = none ] || echo "$holder ${1##*:}" >"$runtime/listener"
     # Without an address of its own, pasta would give the container the floating address.
     "${as_user[@]}" --inh-caps=+net_bind_service --ambient-caps=+net_bind_service pasta --foreground --quiet --config-net --ipv4-only \
         --address "$own_address" --netmask 29 --gateway "$gateway" --no-map-gw --dns-forward "$resolver" \
