@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 from harness.internet_lines import nft
 from harness.private_pages import hash_of
-from harness.programs import SETTINGS, running
-from harness.visitor_checks import stays_green, wait_address, wait_problems
+from harness.programs import SETTINGS, TURNS, ask, running
+from harness.visitor_checks import ROUND, stays_green, wait_address, wait_problems
 from lab import FLOATING, Lab
 
 FLOATING6 = Lab.address6_of(250)
@@ -63,6 +63,18 @@ def test_the_checks_are_not_counted_and_a_visitor_cannot_imitate_them(lab):
         for node in lab.nodes:
             metrics = lab.http("/.bramble/metrics", node.address).body.decode()
             assert set(re.findall(r"^bramble_app_requests_total\S* (\S+)", metrics, re.M)) == {"0"}
+
+
+def test_the_checks_take_no_turn_from_visitors(lab):
+    with running(lab, TURNS):
+        copies = {node: [] for node in lab.nodes}
+
+        def take_turns():
+            for node, names in copies.items():
+                names.append(ask(lab, address=node.address)["app"])
+            return all(len(set(names[-3:])) == len(names[-3:]) for names in copies.values())
+
+        lab.stays_true(take_turns, "the copies answer in turn", ROUND)
 
 
 @pytest.mark.parametrize("mode", ["sealed", "standard"])

@@ -30,7 +30,7 @@ package final class ProxyExchange: UpstreamConnectionDelegate {
     /// When data was last sent to or received from the upstream.
     private(set) var lastActivity: NIODeadline
     private let arrivalTime: NIODeadline
-    /// False for the cluster's own checks, which the app's statistics leave out.
+    /// False for the cluster's own checks, which the app's statistics and the round-robin order leave out.
     private var isCounted = true
 
     private var meter: UpstreamMeter? { isCounted ? upstream?.meter : nil }
@@ -61,7 +61,7 @@ package final class ProxyExchange: UpstreamConnectionDelegate {
     package func start() {
         // Don't overtake requests that are already queued.
         if ticket == nil, app.balancer.maxInFlight < .max, !app.state.queue.isEmpty { return enqueue() }
-        switch app.selectUpstream(for: request.clientAddress, excluding: tried.excluded) {
+        switch app.selectUpstream(for: request.clientAddress, excluding: tried.excluded, rotates: isCounted) {
         // A backup is only for when no node can answer.
         case .upstream(let upstream) where upstream.node == nil && tried.readmitSlow(): start()
         case .upstream(let upstream): send(to: upstream)
@@ -193,7 +193,7 @@ extension ProxyExchange {
         guard app.state.queue.enqueue(ticket) else { return fail(.upstreamsOverloaded) }
         // An upstream may have become free just before this request joined the queue.
         app = registry.table.app(named: app.route.name) ?? app
-        if case .upstream = app.selectUpstream(for: request.clientAddress, excluding: tried.excluded) {
+        if case .upstream = app.selectUpstream(for: request.clientAddress, excluding: tried.excluded, rotates: false) {
             app.wakeQueuedRequests()
         }
     }

@@ -44,10 +44,12 @@ package final class ProxiedApp: Sendable {
     }
 
     /// Selects the upstream for a request, skipping those in `tried`, which have already failed it.
-    func selectUpstream(for client: IPAddress?, excluding tried: [ObjectIdentifier]) -> Selection {
+    ///
+    /// Without `rotates`, the round-robin order of other requests isn't affected.
+    func selectUpstream(for client: IPAddress?, excluding tried: [ObjectIdentifier], rotates: Bool) -> Selection {
         let rotation =
             balancer.policy == .nearest && tried.isEmpty
-            ? 0 : state.roundRobinCounter.add(1, ordering: .relaxed).newValue
+            ? 0 : rotates ? state.roundRobinCounter.add(1, ordering: .relaxed).newValue : .random(in: 0 ... .max)
         var excludedNodes =
             tried.isEmpty ? [] : upstreams.filter { tried.contains(ObjectIdentifier($0)) }.compactMap(\.node)
         // The local instance must finish its requests, and gets no new ones while it restarts.
