@@ -88,6 +88,10 @@ class CardWorld(World):
     patience = World.patience * SLOWDOWN
     cloudflare_type = CardCloudflare
 
+    def __init__(self, stack: contextlib.ExitStack, deb: str) -> None:
+        super().__init__(stack, deb)
+        self.internet.poll_interval = Bench.poll_interval
+
     @property
     def engines(self) -> Path:
         return Path(image()).with_suffix(".engines")
