@@ -139,7 +139,7 @@ actor CertificateManager: Job, CertificateProvider {
         if let primary = own.primary, (own.primary, own.named) != installedOwn {
             let (pair, summary) = (primary.pair, primary.summary)
             if certificates.hasSource { logger.notice("there is a new certificate of your own") }
-            certificates.setSource { _ in pair }
+            certificates.setSource(id: pair.leaf ?? []) { _ in pair }
             removeACMECertificates()
             if let named = own.named {
                 _ = certificates.install(named.pair, for: (named.summary?.names ?? []).map { $0.lowercased() })
@@ -236,7 +236,7 @@ actor CertificateManager: Job, CertificateProvider {
         let end = isClockSet ? start + Self.validitySeconds : .max
         let report = CertificateReport(source: .cluster, names: names, expires: isClockSet ? end : nil)
         state.withLock { $0.report = report }
-        certificates.setSource { address in
+        certificates.setSource(id: authority.certificateDER) { address in
             do throws(CertificateAuthority.Failure) {
                 let issued = try authority.issue(for: names, [address].compactMap { $0 }, during: start..<end)
                 return ServerCertificate(chain: issued.chain, key: issued.key)

@@ -5,7 +5,11 @@ import ssl
 import time
 
 import pytest
+from harness.certificates import make_certificate
+from harness.cluster_settings import config
 from harness.downloads import large_file
+from harness.issuer import DIRECTORY, Issuer
+from harness.public_names import NAME, start_one, wait_shown
 from namespace import socket_in
 
 # Hides the instructions for AES and GCM from BoringSSL on x86-64. It is a mask of CPUID's bits.
@@ -27,7 +31,7 @@ def visit(lab, context, node, session=None):
         with socket_in(lab.client, socket.AF_INET, socket.SOCK_STREAM) as wire:
             wire.settimeout(30)
             wire.connect((node.address, 443))
-            with context.wrap_socket(wire, session=session) as secure:
+            with context.wrap_socket(wire, session=session, server_hostname=NAME) as secure:
                 secure.sendall(b"GET / HTTP/1.1\r\nHost: a\r\n\r\n")
                 assert secure.recv(12) == b"HTTP/1.1 200"
                 return secure.session, secure.session_reused, secure.cipher()[0]
@@ -35,26 +39,58 @@ def visit(lab, context, node, session=None):
         return None
 
 
+def start_sessions(lab, node):
+    """Returns a function that tells whether a session of TLS 1.2, and one of 1.3, resume on a node."""
+    contexts = [client(version) for version in (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3)]
+    sessions = {each: lab.wait_until(lambda each=each: visit(lab, each, node), "HTTPS works")[0] for each in contexts}
+
+    def resumes(other):
+        visits = (visit(lab, context, other, session) for context, session in sessions.items())
+        return [found and found[1] for found in visits]
+
+    return resumes
+
+
 @pytest.mark.short
 def test_a_session_resumes_on_the_other_nodes_even_after_its_own_is_gone(formed):
     lab, leader = formed
-    contexts = [client(version) for version in (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3)]
-    firsts = [
-        lab.wait_until(lambda context=context: visit(lab, context, leader), "HTTPS works") for context in contexts
-    ]
-    assert not any(is_resumed for _, is_resumed, _ in firsts)
 
-    def resumes_everywhere():
-        visits = [
-            visit(lab, context, node, session)
-            for context, (session, _, _) in zip(contexts, firsts, strict=True)
-            for node in lab.backups(leader)
-        ]
-        return all(found and found[1] for found in visits)
+    def shared_sessions():
+        # A session from before the nodes agree on their CA ends with that.
+        resumes = start_sessions(lab, leader)
+        return all(resumes(node) == [True, True] for node in lab.backups(leader)) and resumes
 
-    lab.wait_until(resumes_everywhere, "the others know the key")
+    resumes = lab.wait_until(shared_sessions, "the others know the key")
     leader.kill()
-    assert resumes_everywhere()
+    assert all(resumes(node) == [True, True] for node in lab.backups(leader))
+
+
+def test_a_session_ends_when_its_name_gets_a_public_certificate(lab):
+    issuer, (first, second, _) = Issuer(lab), lab.nodes
+    issuer.lead(NAME, first.address)
+    for node in lab.nodes:
+        node.configuration["https"] = {"issuer": DIRECTORY}
+        start_one(node, issuer)
+    lab.wait_formed()
+    lab.wait_until(lambda: start_sessions(lab, first)(second) == [True, True], "the nodes have the same CA and keys")
+    resumes = start_sessions(lab, first)
+    assert resumes(first) == [True, True]
+    config(first, "set", "https.names", f'["{NAME}"]')
+    for node in (first, second):
+        wait_shown(issuer, node, NAME)
+        assert resumes(node) == [False, False]
+    assert start_sessions(lab, first)(second) == [True, True]
+
+
+def test_a_session_ends_when_the_owners_certificate_is_replaced(single):
+    node = single.nodes[0]
+    node.configuration["https"] = {"certificate": f"{node.directory}/cert.pem", "key": f"{node.directory}/key.pem"}
+    make_certificate(node.directory, NAME)
+    node.start()
+    resumes = start_sessions(single, node)
+    assert resumes(node) == [True, True]
+    make_certificate(node.directory, NAME)
+    single.wait_until(lambda: resumes(node) == [False, False], "it shows the new certificate")
 
 
 @pytest.mark.short

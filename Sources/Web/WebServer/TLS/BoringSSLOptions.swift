@@ -9,12 +9,21 @@ enum BoringSSLOptions {
 
     /// Makes the context use ``SessionTicketKeys``. With `prefersOwnCiphers`, TLS 1.2 follows the server's order of cipher
     /// suites. TLS 1.3 considers the hardware by itself.
-    ///
-    /// The context's pointer is private. If a later NIOSSL renames it, the defaults stay and the tests say so.
     static func apply(to context: NIOSSLContext, prefersOwnCiphers: Bool) {
-        guard let pointer = Mirror(reflecting: context).descendant("sslContext") as? OpaquePointer else { return }
+        guard let pointer = pointer(of: context) else { return }
         SSL_CTX_set_ticket_aead_method(pointer, ticketMethod)
         if prefersOwnCiphers { SSL_CTX_set_options(pointer, UInt32(SSL_OP_CIPHER_SERVER_PREFERENCE)) }
+    }
+
+    /// Makes the context resume only the sessions that were created with the same `id`, of at most 32 bytes.
+    static func setSessionIDContext(_ id: [UInt8], of context: NIOSSLContext) {
+        guard let pointer = pointer(of: context) else { return }
+        SSL_CTX_set_session_id_context(pointer, id, id.count)
+    }
+
+    /// The context's pointer is private. If a later NIOSSL renames it, the defaults stay and the tests say so.
+    private static func pointer(of context: NIOSSLContext) -> OpaquePointer? {
+        Mirror(reflecting: context).descendant("sslContext") as? OpaquePointer
     }
 
     /// Never changed or freed.

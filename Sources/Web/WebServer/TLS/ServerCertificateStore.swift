@@ -1,9 +1,13 @@
+internal import Crypto
 package import NIOSSL
 internal import SiteRules
 internal import Synchronization
 public import Wire
 
 /// Selects the certificate for a TLS connection, by local address and by SNI host name.
+///
+/// A client keeps the certificate and its verification result with a session. So sessions only resume until the source or
+/// an installed certificate changes.
 public final class ServerCertificateStore: Sendable {
     /// Returns the default certificate for a local address; nil if there is none yet. It is called on an event loop,
     /// and a usable result is cached per address.
@@ -16,8 +20,14 @@ public final class ServerCertificateStore: Sendable {
 
     private struct State {
         var source: Source
+        /// Nil until `setSource` is called.
+        var sourceID: [UInt8]?
+        /// The installed leaf certificates, as DER.
+        var leaves: [UInt8] = [] { didSet { contexts = [:] } }
         var contexts: [ContextKey: NIOSSLContext] = [:]
-        var hasSource = false
+
+        /// The same on all nodes that have the same certificates.
+        var sessionIDContext: [UInt8] { Array(SHA256.hash(data: (sourceID ?? []) + leaves)) }
     }
 
     private let state: Mutex<State>
@@ -27,7 +37,12 @@ public final class ServerCertificateStore: Sendable {
     public init(_ source: @escaping Source = { _ in nil }) { state = Mutex(State(source: source)) }
 
     /// Replaces the source of certificates for new connections.
-    public func setSource(_ source: @escaping Source) { state.withLock { $0 = State(source: source, hasSource: true) } }
+    /// - Parameters:
+    ///   - id: What the source's certificates on all nodes have in common: the one leaf, or their CA.
+    ///   - source: The new source.
+    public func setSource(id: [UInt8], _ source: @escaping Source) {
+        state.withLock { $0 = State(source: source, sourceID: id, leaves: $0.leaves) }
+    }
 
     /// Serves `certificate` to clients that request one of `names` by SNI, overriding the source. Certificates
     /// installed earlier are removed, unless `keepingExisting` is set.
@@ -35,15 +50,21 @@ public final class ServerCertificateStore: Sendable {
     public func install(_ certificate: ServerCertificate, for names: [String], keepingExisting: Bool = false) -> String?
     {
         if let problem = certificate.problem { return problem }
-        return sniCertificates.install(certificate, for: names, keepingExisting: keepingExisting)
-            ? nil : "it can't be read"
+        guard let leaf = certificate.leaf,
+            sniCertificates.install(certificate, for: names, keepingExisting: keepingExisting)
+        else { return "it can't be read" }
+        state.withLock { $0.leaves = (keepingExisting ? $0.leaves : []) + leaf }
+        return nil
     }
 
     /// Removes all certificates that were installed for names.
-    public func removeInstalled() { sniCertificates.removeAll() }
+    public func removeInstalled() {
+        sniCertificates.removeAll()
+        state.withLock { $0.leaves = [] }
+    }
 
-    /// Whether ``setSource(_:)`` has been called.
-    public var hasSource: Bool { state.withLock { $0.hasSource } }
+    /// Whether ``setSource(id:_:)`` has been called.
+    public var hasSource: Bool { state.withLock { $0.sourceID != nil } }
 
     /// The cached TLS context for connections to a local address; nil if there is no usable certificate.
     package func sslContext(for address: IPAddress?, offersHTTP2: Bool = true) -> NIOSSLContext? {
@@ -52,6 +73,7 @@ public final class ServerCertificateStore: Sendable {
             if let cached = state.contexts[key] { return cached }
             let context = try? state.source(address)?.makeSSLContext(
                 overriddenBy: sniCertificates, offersHTTP2: offersHTTP2)
+            if let context { BoringSSLOptions.setSessionIDContext(state.sessionIDContext, of: context) }
             state.contexts[key] = context
             return context
         }

@@ -44,7 +44,7 @@ final class ReconfigurableServer: Sendable {
         (configuration.addresses, configuration.threads) = ([loopback], 2)
         (configuration.port, configuration.https) = (freePort(), .init(port: freePort()))
         (configuration.headTimeout, configuration.idleTimeout) = (.seconds(600), .seconds(600))
-        configuration.certificates.setSource { _ in certificate }
+        configuration.certificates.setSource(id: issued.chain) { _ in certificate }
         configure(&configuration)
         // That server only provides the site.
         try await TestServer.with { provider async throws in
