@@ -178,7 +178,8 @@ def test_a_card_that_fails_for_a_while_keeps_what_is_on_it(bench):
             assert ("This is mine" in page(guest, "/mine.html"), status.node_id == identity) == (is_there, is_there)
             # A node that has lost its site leads only while no other can.
             priority = 100 if is_there else 1
-            bench.wait_until(lambda: guest.status().report["floating"][0]["priority"] == priority, f"its priority is {priority}", BOOT)
+            bench.wait_until(lambda: [each["priority"] for each in guest.status().report["floating"]] == [priority],
+                             f"its priority is {priority}", BOOT)
 
 
 def test_a_card_that_is_flashed_again_forgets_its_data(bench):
