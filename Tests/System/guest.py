@@ -233,7 +233,11 @@ class Guest:
 
     def status(self) -> Status:
         """Its own account of itself."""
-        said = self.run("bramble status --json")
+        # The command's timeout of 3 s is meant for a real Pi. An emulated one that has just started can exceed it.
+        for _ in range(3):
+            said = self.run("bramble status --json")
+            if "answer: Connection timed out" not in said:
+                break
         try:
             return Status(json.loads(said))
         except json.JSONDecodeError:
