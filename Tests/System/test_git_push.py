@@ -93,6 +93,8 @@ def test_on_a_card_it_lies_on_the_data_partition_and_is_roots_alone(plain: Machi
     plain.run("sh", "-ec", """
 mkdir -p /data/bramble/site /var/lib/bramble /usr/lib/bramble
 echo first >/data/bramble/site/index.html
+systemd-sysusers --inline 'u bramble 900 "Bramble" /var/lib/bramble'
+chown -R bramble: /data/bramble
 mount --bind /data/bramble /var/lib/bramble
 touch /usr/lib/bramble/mount-card
 """, check=True)
