@@ -79,6 +79,8 @@ def count_sound_databases(machine: Machine, folder: Path) -> int:
 def stalled_backup(machine: Machine, frozen: Machine) -> Iterator[subprocess.Popen]:
     """A backup that nobody reads, on a card without room for a spool file."""
     frozen.run("mount", "-o", "remount,size=100M", "/var/lib/private", check=True)
+    # A recent kernel lets a receive buffer grow to 32 MB, which would hold the whole database.
+    machine.run("sysctl", "net.ipv4.tcp_rmem=4096 131072 1048576", check=True)
     command = machine.command("backup", "create", "-")
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as process:
         machine.lab.wait_until(lambda: is_frozen(frozen), "the app is frozen")
