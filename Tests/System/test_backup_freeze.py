@@ -147,7 +147,13 @@ def test_a_long_pause_ends_when_anything_fails(three: tuple[Rack, Machine]) -> N
 
 def test_a_frozen_app_does_not_hold_up_a_shutdown(installed: Machine) -> None:
     start([installed])
-    with stalled_backup(installed, installed):
+    with stalled_backup(installed, installed) as backup:
         installed.run("systemctl", "poweroff", "--no-block")
+
+        def is_off() -> bool:
+            # systemd's last step briefly stops every process. nsenter then stops itself, and never reaps the command.
+            backup.send_signal(signal.SIGCONT)
+            return not installed.running
+
         # systemd would wait 90 seconds for a frozen process.
-        installed.process.wait(timeout=80)
+        installed.lab.wait_until(is_off, "it is off", timeout=80)
