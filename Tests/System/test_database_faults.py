@@ -120,6 +120,28 @@ def test_a_switchover_never_promotes_a_replica_that_lacks_a_commit(deb, index):
             assert site.wait_copies() is not primary
 
 
+@pytest.mark.longest(700)
+@pytest.mark.parametrize("state", ["running", "starting"])
+def test_a_replica_copies_the_primary_again_if_the_wal_that_it_needs_is_gone(deb, state):
+    with data_site(3, deb) as site:
+        site.add_engines()
+        site.add_database("shop")
+        with site.writing("shop"):
+            site.first = primary = site.wait_copies()
+            replica = next(machine for machine in site.machines if machine is not primary)
+            replica.systemctl("stop", "bramble", "bramble-engine-postgres")
+            if state == "starting":
+                # It can't become consistent without the primary's WAL, as can happen after a rewind.
+                replica.run("sh", "-c", "rm /var/lib/bramble-data/*/postgres/pg_wal/0???????????????????????", check=True)
+            advance = "pg_replication_slot_advance(slot_name, pg_current_wal_lsn()) from pg_replication_slots"
+            statements = ["select pg_switch_wal()", f"select {advance} where not active", "checkpoint"] * 6
+            psql = ["/usr/lib/bramble/data/client", "--superuser", "psql", "--set=ON_ERROR_STOP=1"]
+            primary.run(*psql, *(f"--command={statement}" for statement in statements), check=True)
+            replica.systemctl("start", "bramble")
+            site.rack.wait_until(lambda: "copies the primary again" in replica.journal(), "it notices", 180)
+            assert site.wait_copies() is primary
+
+
 @pytest.mark.longest(600)
 def test_with_two_nodes_the_vote_follows_the_primary_and_the_owner_can_take_over(deb):
     with data_site(2, deb) as site:

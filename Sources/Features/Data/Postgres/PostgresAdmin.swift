@@ -18,7 +18,7 @@ struct PostgresAdmin {
 
     private static let maxFirstWait = Duration.seconds(60)
     private static let measureInterval = Duration.seconds(30)
-    /// How long a running replica may be without a stream from a healthy primary.
+    /// How long a replica may be without a stream from a healthy primary.
     private static let maxStall = Duration.seconds(120)
 
     /// On the primary: makes the apps' databases, and lists all with their sizes.
@@ -52,15 +52,18 @@ struct PostgresAdmin {
     }
 
     /// On a replica: copies the primary again if it has deleted the log that this one needs. Patroni would wait for ever.
-    /// Patroni first deletes the old copy, so this needs a primary that can be copied, and a lag that explains the stall.
+    /// Patroni first deletes the old copy, so this needs a primary that can be copied, and evidence that the log is gone.
     mutating func repairReplica(in cluster: DataCluster, primary: IPAddress?) async throws(DataFailure) {
         let (own, now) = (cluster.servers[node], MonotonicClock.now())
-        let isStalled =
-            primary != nil && own?.state == "running" && own?.isStreaming == false
+        let isStarting: Bool = own?.state == "starting"
+        let isBehind: Bool =
+            own?.state == "running" && own?.isStreaming == false
             && cluster.lag(of: node) ?? 0 > EngineConfiguration.keptLogBytes
-        stalledSince = isStalled ? stalledSince ?? now : nil
+        stalledSince = primary != nil && (isStarting || isBehind) ? stalledSince ?? now : nil
         guard let stalledSince, stalledSince.duration(to: now) > Self.maxStall else { return }
         self.stalledSince = nil
+        // A replica reports no position until it is consistent, and a long recovery must not be interrupted.
+        if isStarting, try await DataHelper.call("missing-wal").isEmpty { return }
         guard let primary, await PortProbe.run(SocketAddress(ip: primary, port: plan.ports.postgres)) == .open,
             !cluster.servers.values.contains(where: { $0.state == "creating replica" })
         else { return }
