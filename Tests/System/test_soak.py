@@ -13,6 +13,8 @@ from tools import soak_resources
 
 ROUNDS = int(os.environ.get("ROUNDS") or 7)
 ROUND_SECONDS = 60
+# The daemon evicts unused code at this interval. Right after a fault and a release, it has 8 MB more.
+TRIM_SECONDS = 30
 PROGRAM = """import http.server, os, psycopg2
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -107,7 +109,7 @@ def test_a_container_with_a_database_loses_nothing_and_nothing_grows(deb, rounds
                 publish(site, str(number))
                 goal = len(visitor.fetched) + 10
                 site.rack.wait_until(lambda goal=goal: len(visitor.fetched) >= goal, "visits work", 120)
-                time.sleep(max(0, began + number * ROUND_SECONDS - time.monotonic()))
+                time.sleep(max(TRIM_SECONDS, began + number * ROUND_SECONDS - time.monotonic()))
                 assert first.daemon == daemon
                 usage.append(soak_resources.usage(daemon, Path(first.path("/var/lib/bramble"))))
                 left.append(leftovers(first))
