@@ -129,6 +129,7 @@ def test_a_replica_copies_the_primary_again_if_the_wal_that_it_needs_is_gone(deb
         with site.writing("shop"):
             site.first = primary = site.wait_copies()
             replica = next(machine for machine in site.machines if machine is not primary)
+            assert replica.run("sh", "-c", "echo missing-wal | /usr/lib/bramble/data/helper").stdout == "ok\n"
             replica.systemctl("stop", "bramble", "bramble-engine-postgres")
             if state == "starting":
                 # It can't become consistent without the primary's WAL, as can happen after a rewind.
