@@ -82,6 +82,8 @@ class Guest:
         self.failure: Exception | None = None
         self._power = threading.Lock()
         self._is_on = False
+        # Whether `status` has succeeded since the last start.
+        self._has_answered: bool = False
         self.shell = shell.Shell(os.path.join(self.directory, "shell"))
         self.insert(image)
         ip("tuntap", "add", self.port, "mode", "tap", inside=lab.switch)
@@ -161,6 +163,7 @@ class Guest:
             self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log,
                                             stderr=log, start_new_session=True)
         self.starts += 1
+        self._has_answered = False
         end = time.monotonic() + 120
         events = socket.socket(socket.AF_UNIX)
         while events.connect_ex(os.path.join(self.directory, "events")) != 0:
@@ -234,14 +237,16 @@ class Guest:
     def status(self) -> Status:
         """Its own account of itself."""
         # The command's timeout of 3 s is meant for a real Pi. An emulated one that has just started can exceed it.
-        for _ in range(3):
+        for _ in range(1 if self._has_answered else 3):
             said = self.run("bramble status --json")
             if "answer: Connection timed out" not in said:
                 break
         try:
-            return Status(json.loads(said))
+            status = Status(json.loads(said))
         except json.JSONDecodeError:
             raise NoAnswer(said) from None
+        self._has_answered = True
+        return status
 
     def addresses(self) -> list[str]:
         """The IPv4 addresses that its kernel has on the wire."""
