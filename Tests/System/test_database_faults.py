@@ -133,7 +133,7 @@ def test_a_replica_copies_the_primary_again_if_the_wal_that_it_needs_is_gone(deb
             replica.systemctl("stop", "bramble", "bramble-engine-postgres")
             if state == "starting":
                 # It can't become consistent without the primary's WAL, as can happen after a rewind.
-                replica.run("sh", "-c", "rm /var/lib/bramble-data/*/postgres/pg_wal/0???????????????????????", check=True)
+                replica.run("sh", "-c", "rm /var/lib/bramble-data/*/postgres/pg_wal/0*", check=True)
             advance = "pg_replication_slot_advance(slot_name, pg_current_wal_lsn()) from pg_replication_slots"
             statements = ["select pg_switch_wal()", f"select {advance} where not active", "checkpoint"] * 6
             psql = ["/usr/lib/bramble/data/client", "--superuser", "psql", "--set=ON_ERROR_STOP=1"]
