@@ -608,8 +608,9 @@ let fuzzing: [Target] =
         .executableTarget(
             name: "Fuzz", dependencies: decoders + ["CFuzzer"], path: "Tests/Fuzz",
             exclude: ["Cases", "Corpus", "dictionaries", "run"], sources: ["Targets", "Driver"],
-            // The toolchain's usual linker, gold, fails at what the address sanitizer adds.
-            swiftSettings: small, linkerSettings: [.unsafeFlags(["-use-ld=lld"])]),
+            swiftSettings: small,
+            // gold can't link the address sanitizer. libFuzzer's unused `main` has an undefined symbol.
+            linkerSettings: [.unsafeFlags(["-use-ld=lld", "-sanitize=address,fuzzer", "-Xlinker", "--gc-sections"])]),
         .systemLibrary(name: "CFuzzer", path: "Tests/Fuzz/CFuzzer"),
     ]
     : [
@@ -620,6 +621,15 @@ let fuzzing: [Target] =
     ]
 
 let targets = layers + features + startup + (isFuzzing ? [] : simulator + tests) + fuzzing
+// The fuzzer is a debug build, with assertions. Only our targets are optimized and instrumented, so it builds faster.
+for target in targets where isFuzzing && target.type != .system {
+    if target.name == "CTOML" {
+        // The precompiled header of `.ci/build` is made without these flags.
+        let flags = ["-O2", "-fsanitize=address,fuzzer-no-link", "-Xclang", "-fno-validate-pch"]
+        target.cxxSettings = (target.cxxSettings ?? []) + [.unsafeFlags(flags)]
+    }
+    target.swiftSettings?.append(.unsafeFlags(["-Osize", "-assert-config", "Debug", "-sanitize=address,fuzzer"]))
+}
 /// SwiftPM links all test targets into one program. `make unit PART=…` names one, so that the others aren't built.
 let part = Context.environment["BRAMBLE_TEST_TARGET"]
 
