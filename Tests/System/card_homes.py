@@ -28,6 +28,8 @@ from registry import HOST
 
 # Emulation makes a card this many times slower than a machine.
 SLOWDOWN = 12
+# Of the timer that QEMU gives a Cortex-A72.
+TIMER_HERTZ = 62_500_000
 # With room for the engines, an image and a database.
 CARD_SIZE = 8 << 30
 # A card has no Python, which the stand-in for cloudflared needs. The engines' file is a root file system with one.
@@ -62,9 +64,11 @@ class CardHome(Bench, Home):
     guest_type = HomeCard
     floating = ""
 
-    def __init__(self, internet: Internet, name: str, cgnat: bool, count: int) -> None:
+    def __init__(self, internet: Internet, name: str, cgnat: bool, count: int, dilation: int) -> None:
         Home.__init__(self, internet, name, cgnat, ipv6=False)
         self.add_guests(count, image(), processors=1)
+        # A kernel that overestimates its timer's frequency has a slow clock.
+        subprocess.run(["fdtput", self.tree, "/timer", "clock-frequency", str(TIMER_HERTZ * dilation)], check=True)
 
     @property
     def machines(self) -> list[Machine]:
@@ -87,6 +91,8 @@ class CardWorld(World):
     processors = ("arm64", HOST)
     patience = World.patience * SLOWDOWN
     cloudflare_type = CardCloudflare
+    # How many times slower the cards' clocks run. Set it before the first home.
+    _dilation = 1
 
     def __init__(self, stack: contextlib.ExitStack, deb: str) -> None:
         super().__init__(stack, deb)
@@ -105,7 +111,7 @@ class CardWorld(World):
     @functools.cached_property
     def _time_server(self) -> str:
         host = self.internet.add_host("time")
-        host.start(sys.executable, "-B", time_server.__file__, port=123)
+        host.start(sys.executable, "-B", time_server.__file__, str(self._dilation), port=123)
         return host.address
 
     def _read(self, path: str) -> bytes:
@@ -127,7 +133,7 @@ class CardWorld(World):
         return self._read("usr/bin/hugo")
 
     def add_home(self, name: str, count: int, settings: dict | None = None, cgnat: bool = False) -> CardHome:
-        home = CardHome(self.internet, name, cgnat, count)
+        home = CardHome(self.internet, name, cgnat, count, self._dilation)
         options = {"router": "10.77.0.1", "dns-server": self.internet.resolver.address, "ntp-server": self._time_server}
         arguments = (f"--dhcp-option=option:{option},{value}" for option, value in options.items())
         self.stack.enter_context(Dnsmasq(home, POOL, *arguments, lifetime="12h"))
@@ -151,6 +157,8 @@ class CardWorld(World):
         return home
 
     def add_data_site(self, name: str, count: int) -> DataSite:
+        # Patroni and etcd have fixed timeouts, which three cards with a tunnel miss on two cores.
+        self._dilation = 4
         home = self.add_home(name, count)
         return DataSite(cast(Rack, home), self.registry, self.deb, home.machines)
 
