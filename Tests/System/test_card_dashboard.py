@@ -21,7 +21,7 @@ PROGRAM_SIZE = 50 << 20
 
 
 def name_of(guest: Guest) -> str:
-    return guest.status().report["node"]["name"]
+    return guest.run("hostname")
 
 
 def test_the_first_five_minutes_a_restart_and_a_forgotten_password(tmp_path: Path, monkeypatch) -> None:
