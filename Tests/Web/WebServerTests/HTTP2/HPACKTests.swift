@@ -81,6 +81,16 @@ struct HPACKTests {
         #expect(throws: HTTP2Error.self) { try decoder.decode(Self.block("c0")) }
     }
 
+    @Test("an entry that is larger than the table empties it, and leaves no memory behind")
+    func oversizedEntry() throws {
+        var decoder = HPACKDecoder(maxListSize: 65536)
+        // A small entry, and one with a value of 16,511 bytes.
+        let list = try decoder.decode(
+            Self.block("4001610131" + "4001627f808001" + String(repeating: "63", count: 16511)))
+        #expect(list.fields.map(\.value.count) == [1, 16511])
+        #expect(decoder.table.fields.isEmpty && decoder.table.bytes.capacity < 4096)
+    }
+
     @Test(
         "broken blocks are refused",
         arguments: [

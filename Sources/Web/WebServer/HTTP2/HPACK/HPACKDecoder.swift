@@ -10,7 +10,7 @@ struct HPACKDecoder {
     /// The limit on a decoded header list's size.
     private let maxListSize: Int
     /// The dynamic table, the newest entry last.
-    private var table = HPACKFieldList()
+    private(set) var table = HPACKFieldList()
     /// The limit on the table's size, as set by the peer's last dynamic table size update (§6.3).
     private var tableCapacity = maxTableSize
 
@@ -29,8 +29,11 @@ struct HPACKDecoder {
                 entry.isStatic ? list.append(entry.index, of: .staticTable) : list.append(entry.index, of: table)
             case 0x40...:
                 try decodeLiteral(prefixBits: 6, input, &position, to: &list)
-                table.append(list.fields.count - 1, of: list)
-                table.evict(toFit: tableCapacity)
+                // An entry that is larger than the table only empties it (§4.4).
+                let index = list.fields.count - 1
+                let room = tableCapacity - list.fields[index].size
+                table.evict(toFit: max(0, room))
+                if room >= 0 { table.append(index, of: list) }
             case 0x20...:
                 // Size updates come before all fields (§4.2).
                 tableCapacity = try Self.decodeInteger(prefixBits: 5, input, &position)

@@ -9,6 +9,8 @@ struct HPACKFieldList {
 
         /// The name, `: `, the value and CR LF.
         var line: Range<Int> { name.lowerBound..<value.upperBound + 2 }
+        /// The field's part of the list's size.
+        var size: Int { name.count + value.count + 32 }
 
         func moved(to start: Int) -> Field {
             let offset = start - name.lowerBound
