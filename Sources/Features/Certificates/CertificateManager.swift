@@ -139,7 +139,7 @@ actor CertificateManager: Job, CertificateProvider {
         if let primary = own.primary, (own.primary, own.named) != installedOwn {
             let (pair, summary) = (primary.pair, primary.summary)
             if certificates.hasSource { logger.notice("there is a new certificate of your own") }
-            certificates.setSource(id: pair.leaf ?? []) { _ in pair }
+            certificates.setSource(id: pair.chainDER ?? []) { _ in pair }
             removeACMECertificates()
             if let named = own.named {
                 _ = certificates.install(named.pair, for: (named.summary?.names ?? []).map { $0.lowercased() })

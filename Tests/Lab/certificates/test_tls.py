@@ -3,6 +3,7 @@
 import socket
 import ssl
 import time
+from pathlib import Path
 
 import pytest
 from harness.certificates import make_certificate
@@ -37,6 +38,15 @@ def visit(lab, context, node, session=None):
                 return secure.session, secure.session_reused, secure.cipher()[0]
     except OSError:
         return None
+
+
+def local_certificate(lab, node):
+    """The one for the node's address."""
+    with socket_in(lab.client, socket.AF_INET, socket.SOCK_STREAM) as wire:
+        wire.settimeout(30)
+        wire.connect((node.address, 443))
+        with client(ssl.TLSVersion.TLSv1_3).wrap_socket(wire) as secure:
+            return secure.getpeercert(binary_form=True)
 
 
 def start_sessions(lab, node):
@@ -75,14 +85,16 @@ def test_a_session_ends_when_its_name_gets_a_public_certificate(lab):
     lab.wait_until(lambda: start_sessions(lab, first)(second) == [True, True], "the nodes have the same CA and keys")
     resumes = start_sessions(lab, first)
     assert resumes(first) == [True, True]
+    local = local_certificate(lab, first)
     config(first, "set", "https.names", f'["{NAME}"]')
     for node in (first, second):
         wait_shown(issuer, node, NAME)
         assert resumes(node) == [False, False]
     assert start_sessions(lab, first)(second) == [True, True]
+    assert local_certificate(lab, first) == local
 
 
-def test_a_session_ends_when_the_owners_certificate_is_replaced(single):
+def test_a_session_ends_when_the_owners_certificate_is_replaced(single, tmp_path):
     node = single.nodes[0]
     node.configuration["https"] = {"certificate": f"{node.directory}/cert.pem", "key": f"{node.directory}/key.pem"}
     make_certificate(node.directory, NAME)
@@ -91,6 +103,13 @@ def test_a_session_ends_when_the_owners_certificate_is_replaced(single):
     assert resumes(node) == [True, True]
     make_certificate(node.directory, NAME)
     single.wait_until(lambda: resumes(node) == [False, False], "it shows the new certificate")
+
+    resumes = start_sessions(single, node)
+    assert resumes(node) == [True, True]
+    make_certificate(str(tmp_path), "intermediate")
+    with Path(node.directory, "cert.pem").open("a") as chain:
+        chain.write((tmp_path / "cert.pem").read_text())
+    single.wait_until(lambda: resumes(node) == [False, False], "it shows the longer chain")
 
 
 @pytest.mark.short

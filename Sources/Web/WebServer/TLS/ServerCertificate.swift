@@ -44,6 +44,9 @@ public struct ServerCertificate: Hashable, Sendable {
     /// The leaf certificate as DER; nil if it can't be used.
     public var leaf: [UInt8]? { try? load().chain.first?.toDERBytes() }
 
+    /// The leaf and its intermediates as concatenated DER; nil if they can't be used.
+    public var chainDER: [UInt8]? { try? load().chain.flatMap { try $0.toDERBytes() } }
+
     /// A certificate problem that needs the operator's attention.
     public enum Warning: Hashable, Sendable {
         /// The certificate can't be used, for this reason.

@@ -22,12 +22,14 @@ public final class ServerCertificateStore: Sendable {
         var source: Source
         /// Nil until `setSource` is called.
         var sourceID: [UInt8]?
-        /// The installed leaf certificates, as DER.
-        var leaves: [UInt8] = [] { didSet { contexts = [:] } }
+        /// The installed certificates with their intermediates, as DER.
+        var chains: [UInt8] = [] { didSet { contexts = [:] } }
+        /// The source's results. They outlast the contexts, because a browser's exception is for one certificate.
+        var defaults: [IPAddress?: ServerCertificate] = [:]
         var contexts: [ContextKey: NIOSSLContext] = [:]
 
         /// The same on all nodes that have the same certificates.
-        var sessionIDContext: [UInt8] { Array(SHA256.hash(data: (sourceID ?? []) + leaves)) }
+        var sessionIDContext: [UInt8] { Array(SHA256.hash(data: (sourceID ?? []) + chains)) }
     }
 
     private let state: Mutex<State>
@@ -38,10 +40,10 @@ public final class ServerCertificateStore: Sendable {
 
     /// Replaces the source of certificates for new connections.
     /// - Parameters:
-    ///   - id: What the source's certificates on all nodes have in common: the one leaf, or their CA.
+    ///   - id: What the source's certificates on all nodes have in common: the one chain, or their CA.
     ///   - source: The new source.
     public func setSource(id: [UInt8], _ source: @escaping Source) {
-        state.withLock { $0 = State(source: source, sourceID: id, leaves: $0.leaves) }
+        state.withLock { $0 = State(source: source, sourceID: id, chains: $0.chains) }
     }
 
     /// Serves `certificate` to clients that request one of `names` by SNI, overriding the source. Certificates
@@ -50,17 +52,17 @@ public final class ServerCertificateStore: Sendable {
     public func install(_ certificate: ServerCertificate, for names: [String], keepingExisting: Bool = false) -> String?
     {
         if let problem = certificate.problem { return problem }
-        guard let leaf = certificate.leaf,
+        guard let chain = certificate.chainDER,
             sniCertificates.install(certificate, for: names, keepingExisting: keepingExisting)
         else { return "it can't be read" }
-        state.withLock { $0.leaves = (keepingExisting ? $0.leaves : []) + leaf }
+        state.withLock { $0.chains = (keepingExisting ? $0.chains : []) + chain }
         return nil
     }
 
     /// Removes all certificates that were installed for names.
     public func removeInstalled() {
         sniCertificates.removeAll()
-        state.withLock { $0.leaves = [] }
+        state.withLock { $0.chains = [] }
     }
 
     /// Whether ``setSource(id:_:)`` has been called.
@@ -71,9 +73,11 @@ public final class ServerCertificateStore: Sendable {
         let key = ContextKey(address: address, offersHTTP2: offersHTTP2)
         return state.withLock { state in
             if let cached = state.contexts[key] { return cached }
-            let context = try? state.source(address)?.makeSSLContext(
-                overriddenBy: sniCertificates, offersHTTP2: offersHTTP2)
-            if let context { BoringSSLOptions.setSessionIDContext(state.sessionIDContext, of: context) }
+            guard let certificate = state.defaults[address] ?? state.source(address),
+                let context = try? certificate.makeSSLContext(overriddenBy: sniCertificates, offersHTTP2: offersHTTP2)
+            else { return nil }
+            BoringSSLOptions.setSessionIDContext(state.sessionIDContext, of: context)
+            state.defaults[address] = certificate
             state.contexts[key] = context
             return context
         }
