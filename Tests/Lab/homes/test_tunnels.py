@@ -72,6 +72,7 @@ def test_a_webhook_has_the_tunnels_name(internet):
     internet.start()
     with systemd(home):
         add_cloudflare(home)
+        home.bramble("config", "set", "http.status_names", '["nas.example.org"]')
         home.bramble("config", "set", "source.blog", '{ repository = "https://git.example.org/blog.git" }')
         home.wait_until(lambda: f"https://{SITE}/" in home.bramble("source", "webhook", "blog"), "its URL is public")
 

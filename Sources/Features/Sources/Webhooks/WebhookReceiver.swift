@@ -86,8 +86,11 @@ final class WebhookReceiver: Job {
             throw Refusal("there is no source with this name. `bramble source list` shows the names")
         }
         let certified = view.configuration.https.names.first { !$0.hasPrefix("*") }
-        // Any site's or app's name will do, such as a tunnel's.
-        let other = view.node.flatMap { context.sites.visitorNames(on: $0).publicNames.first }
+        // A tunnel's name is reachable. A site's or an app's may be for the LAN only.
+        let names = view.node.map { context.sites.visitorNames(on: $0) }
+        let other = names.flatMap { names in
+            names.publicNames.first(where: names.tunneled.contains) ?? names.publicNames.first
+        }
         return WebhookReport(
             source: name,
             baseURL: certified.map { "https://\($0)" } ?? context.sites.publicURL(of: other, reserved: []),
