@@ -6,6 +6,7 @@ VITE_SITE = {
     "vite/package.json": '{"name": "vite", "version": "6.0.0", "bin": "vite.js"}',
     "vite/vite.js": '#!/usr/bin/env node\nconst fs = require("fs"); fs.mkdirSync("dist");'
     'fs.writeFileSync("dist/index.html", fs.readFileSync("title.txt", "utf8").toUpperCase())',
+    "netlify.toml": '[build]\ncommand = "vite build"\npublish = "dist"\n',
     "index.html": '<script type="module" src="/main.ts"></script>',
     "title.txt": "Plums",
 }

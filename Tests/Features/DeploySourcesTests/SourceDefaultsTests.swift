@@ -48,8 +48,27 @@ import Testing
             "netlify.toml": "build = { command = 'npm run build:prod', publish = 'build' }",
         ]
         let defaults = SourceDefaults(for: SourceSettings(), files: files) { _ in needsImage }
-        #expect(defaults.command == "npm run build:prod" && defaults.folder == "build" && defaults.note == nil)
-        #expect(defaults.image.isEmpty != needsImage)
+        #expect(defaults.command == "npm install && npm run build:prod")
+        #expect(defaults.folder == "build" && defaults.note == nil && defaults.image.isEmpty != needsImage)
+    }
+
+    @Test func netlifysCommandFindsThePackagesThatNetlifyWouldInstall() {
+        let astro = [
+            "package.json": #"{"scripts": {"build": "b"}, "dependencies": {"astro": "1"}}"#, "package-lock.json": "",
+            "netlify.toml": "build = { command = 'astro build', publish = 'dist' }",
+        ]
+        let npm = SourceDefaults(for: SourceSettings(), files: astro) { _ in true }
+        #expect(npm.command == #"npm ci && export PATH="$PWD/node_modules/.bin:$PATH" && astro build"#)
+        #expect(npm.image == "node:22")
+        #expect(settings(astro, build: "own", folder: "dist") == ["own", "dist"])
+
+        let jekyll = [
+            "Gemfile": "gem 'jekyll'", "index.html": "",
+            "netlify.toml": "build = { command = 'jekyll build', publish = '_site', environment = { A = 'b' } }",
+        ]
+        let ruby = SourceDefaults(for: SourceSettings(), files: jekyll) { _ in true }
+        #expect(ruby.command == "export A='b' && bundle install && jekyll build" && ruby.image == "ruby:3.3")
+        #expect(settings(jekyll) == ["export A='b' && jekyll build", "_site"])
     }
 
     @Test(arguments: [".", "../out"])

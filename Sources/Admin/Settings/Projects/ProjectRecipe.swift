@@ -23,6 +23,12 @@ public struct ProjectRecipe: Codable, Hashable, Sendable {
     /// The port that the app listens on, if it ignores `PORT`.
     public var port: UInt16?
 
+    /// The first step of a site's ``build``, which installs its packages; nil if it needs none.
+    public var siteInstallCommand: String? {
+        guard kind == .site, let steps = build?.split(separator: " && "), steps.count > 1 else { return nil }
+        return String(steps[0])
+    }
+
     /// Whether the recipe depends on the content of a top-level file. Of the others, it only needs the names.
     public static func needsText(of name: String) -> Bool {
         ["package.json", "Gemfile", "requirements.txt", "Procfile", ".nvmrc"].contains(name)

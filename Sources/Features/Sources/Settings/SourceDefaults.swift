@@ -26,6 +26,7 @@ struct SourceDefaults: Sendable {
         let hugo = HugoProject(files, folder: base)
         hugoVersion = netlify?.environment["HUGO_VERSION"].flatMap { HugoVersion($0) } ?? hugo.version
         let recipe = source.app.isEmpty && base.isEmpty ? ProjectRecipe.recognize(files) : nil
+        let usesImage = recipe.map { $0.kind == .site && (!source.image.isEmpty || needsImage($0)) } ?? false
         // These generators' top-level index.html is a source. Any other may be the finished page.
         let pageIsSource = source.folder.isEmpty && ["Jekyll", "Vite", "Parcel"].contains(recipe?.name)
         func hasFinishedPage(in folder: String) -> Bool {
@@ -34,7 +35,9 @@ struct SourceDefaults: Sendable {
 
         if command.isEmpty, source.app.isEmpty {
             let hasPage = files[Self.join(base, "index.html")] != nil
-            let build = netlify?.command ?? (hugo.isSite && !hasPage ? hugo.command : "")
+            let build =
+                netlify?.command.map { Self.withPackages($0, of: recipe, usesImage: usesImage) }
+                ?? (hugo.isSite && !hasPage ? hugo.command : "")
             let output = netlify?.publish ?? (hugo.isSite && !build.isEmpty ? hugo.outputFolder : "")
             // Netlify once took `publish` from the repository's root.
             let made = Self.join(output).hasPrefix(base + "/") ? Self.join(output) : Self.join(base, output)
@@ -48,9 +51,7 @@ struct SourceDefaults: Sendable {
                     + "in netlify.toml, copy them to the source's build and folder."
             }
         }
-        if let recipe, recipe.kind == .site, !image.isEmpty || needsImage(recipe) {
-            adopt(recipe, hasPage: hasFinishedPage(in: folder))
-        }
+        if let recipe, usesImage { adopt(recipe, hasPage: hasFinishedPage(in: folder)) }
         usesHugo = !command.isEmpty && (hugo.isSite || command.split { !$0.isLetter }.contains("hugo"))
     }
 
@@ -82,6 +83,16 @@ struct SourceDefaults: Sendable {
             return
         }
         (command, folder) = (build, path)
+    }
+
+    /// Netlify installs a project's packages before it runs `command`, and puts npm's programs on its PATH.
+    private static func withPackages(_ command: String, of recipe: ProjectRecipe?, usesImage: Bool) -> String {
+        guard let install = recipe?.siteInstallCommand, !command.isEmpty else { return command }
+        let isNPM = install.hasPrefix("npm ")
+        if isNPM, command.hasPrefix("npm ") { return "\(install) && \(command)" }
+        // Outside an image, npm may be missing, and the gems are the system's.
+        guard usesImage else { return command }
+        return install + (isNPM ? #" && export PATH="$PWD/node_modules/.bin:$PATH" && "# : " && ") + command
     }
 
     /// The shell commands that enter the base folder and set the variables, except those that select Netlify's tools.
