@@ -1,12 +1,16 @@
 """No acknowledged commit is lost: a client writes numbered rows through the floating address during faults."""
 
+import contextlib
+import json
 import random
+import ssl
 import time
+from http.client import HTTPSConnection
 from pathlib import Path
 
 import pytest
 from databases import FAULTS, SEED, choose_faults, data_site, hang, power_cut, split
-from namespace import ip
+from namespace import ip, within
 
 
 def full_card(site, machine):
@@ -118,6 +122,71 @@ def test_a_switchover_never_promotes_a_replica_that_lacks_a_commit(deb, index):
             site.bramble("drain", primary.name)
             ip("rule", "delete", *rule, inside=primary.namespace)
             assert site.wait_copies() is not primary
+
+
+@contextlib.contextmanager
+def paused(engine, machines):
+    """Stops only the unit's main process."""
+    for machine in machines:
+        machine.systemctl("kill", "--kill-whom=main", "--signal=STOP", f"bramble-engine-{engine}")
+    yield
+    for machine in machines:
+        machine.systemctl("kill", "--kill-whom=main", "--signal=CONT", f"bramble-engine-{engine}")
+
+
+def revoke_leases(machine):
+    """As an etcd leader may do after a stall."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    context.load_cert_chain(*(machine.path(f"/run/bramble-data/config/{name}.pem") for name in ("cert", "key")))
+
+    def post(path, body):
+        with contextlib.closing(HTTPSConnection(machine.address, 7440, timeout=30, context=context)) as etcd:
+            etcd.request("POST", f"/v3/lease/{path}", json.dumps(body))
+            answer = etcd.getresponse()
+            assert answer.status == 200
+            return json.load(answer)
+
+    within(machine.namespace, lambda: [post("revoke", lease) for lease in post("leases", {})["leases"]])
+
+
+@pytest.mark.longest(600)
+def test_a_primary_that_has_hung_does_not_take_a_free_lock_from_its_successor(deb):
+    with data_site(3, deb) as site:
+        site.add_engines()
+        site.add_database("shop")
+        with site.writing("shop") as writer:
+            former = site.wait_copies()
+            others = [machine for machine in site.machines if machine is not former]
+            site.first, process, steps = others[0], site.engine_process(former), hang(site, former)
+            next(steps)
+            writer.wait_for_writes()
+            # The former primary wins the race for the lock, if it takes part.
+            with paused("postgres", others):
+                revoke_leases(site.first)
+                next(steps, None)
+                time.sleep(10)
+            primary = site.wait_copies()
+            site.check_rows("shop", writer)
+            assert primary is not former and site.engine_process(former) != process
+
+
+@pytest.mark.longest(600)
+@pytest.mark.parametrize(("count", "engine"), [(3, "etcd"), (1, "postgres")])
+def test_a_primary_is_not_restarted_if_no_other_can_have_taken_over(deb, count, engine):
+    with data_site(count, deb) as site:
+        site.add_engines()
+        site.add_database("shop")
+        with site.writing("shop") as writer:
+            primary = site.wait_copies()
+            process = site.engine_process(primary)
+            with paused(engine, site.machines):
+                # Twice the lock's TTL.
+                time.sleep(40)
+                assert site.engine_process(primary) == process
+            time.sleep(10)
+            writer.wait_for_writes()
+            assert site.wait_copies() is primary and site.engine_process(primary) == process
 
 
 @pytest.mark.longest(700)
