@@ -128,6 +128,8 @@ struct EngineConfiguration {
             // Patroni accepts no lower `ttl`.
             "ttl": 20, "loop_wait": 2, "retry_timeout": 5, "failsafe_mode": true,
             "synchronous_mode": "quorum", "synchronous_mode_strict": .flag(isStrict),
+            // Otherwise a former primary can win an election with its unconfirmed WAL.
+            "check_timeline": true,
             // After a crash, as on a full card, a replica takes over at once.
             "primary_start_timeout": 0,
             // Without it, a primary that doesn't stop keeps the lock for ever.
