@@ -3,14 +3,17 @@
 import contextlib
 import fcntl
 import functools
+import json
 import os
 import random
 import shutil
+import ssl
 import struct
 import subprocess
 import threading
 import time
 from collections.abc import Callable, Iterator
+from http.client import HTTPSConnection
 from pathlib import Path
 from typing import Any, cast
 
@@ -210,6 +213,22 @@ def hang(site: DataSite, machine: Machine) -> Iterator[None]:
     Path(machine.cgroup, "cgroup.freeze").write_text("1")
     yield
     Path(machine.cgroup, "cgroup.freeze").write_text("0")
+
+
+def revoke_leases(machine: Machine) -> None:
+    """As an etcd leader may do after a stall."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    context.load_cert_chain(*(machine.path(f"/run/bramble-data/config/{name}.pem") for name in ("cert", "key")))
+
+    def post(path: str, body: dict) -> dict:
+        with contextlib.closing(HTTPSConnection(machine.address, 7440, timeout=30, context=context)) as etcd:
+            etcd.request("POST", f"/v3/lease/{path}", json.dumps(body))
+            answer = etcd.getresponse()
+            assert answer.status == 200
+            return json.load(answer)
+
+    within(machine.namespace, lambda: [post("revoke", lease) for lease in post("leases", {})["leases"]])
 
 
 class Writer:

@@ -1,16 +1,13 @@
 """No acknowledged commit is lost: a client writes numbered rows through the floating address during faults."""
 
 import contextlib
-import json
 import random
-import ssl
 import time
-from http.client import HTTPSConnection
 from pathlib import Path
 
 import pytest
-from databases import FAULTS, SEED, choose_faults, data_site, hang, power_cut, split
-from namespace import ip, within
+from databases import FAULTS, SEED, choose_faults, data_site, hang, power_cut, revoke_leases, split
+from namespace import ip
 
 
 def full_card(site, machine):
@@ -132,22 +129,6 @@ def paused(engine, machines):
     yield
     for machine in machines:
         machine.systemctl("kill", "--kill-whom=main", "--signal=CONT", f"bramble-engine-{engine}")
-
-
-def revoke_leases(machine):
-    """As an etcd leader may do after a stall."""
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-    context.load_cert_chain(*(machine.path(f"/run/bramble-data/config/{name}.pem") for name in ("cert", "key")))
-
-    def post(path, body):
-        with contextlib.closing(HTTPSConnection(machine.address, 7440, timeout=30, context=context)) as etcd:
-            etcd.request("POST", f"/v3/lease/{path}", json.dumps(body))
-            answer = etcd.getresponse()
-            assert answer.status == 200
-            return json.load(answer)
-
-    within(machine.namespace, lambda: [post("revoke", lease) for lease in post("leases", {})["leases"]])
 
 
 @pytest.mark.longest(600)

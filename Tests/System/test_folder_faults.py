@@ -5,7 +5,7 @@ import time
 from pathlib import Path
 
 import pytest
-from databases import FAULTS, SEED, choose_faults, data_site
+from databases import FAULTS, SEED, choose_faults, data_site, revoke_leases
 from folders import Book
 
 
@@ -106,6 +106,20 @@ def test_three_nodes_go_on_without_any_one(deb, kind):
                 lost |= missing
                 role = "the owner" if victim is owner else "a copy"
                 print(f"{fault.__name__} of {role}: {writer.longest_pause(start):.1f} s, {len(missing)} rows lost")
+
+
+@pytest.mark.longest(900)
+def test_a_revoked_lease_loses_no_row_and_never_runs_the_app_twice(deb):
+    with data_site(3, deb) as site:
+        site.add_engines()
+        book = Book(site).add()
+        with book.writing() as writer:
+            for _ in range(3):
+                book.wait_copies()
+                started = writer.starts[-1]
+                revoke_leases(site.first)
+                site.rack.wait_until(lambda started=started: writer.starts[-1] != started, "the app restarts", 120)
+        assert book.rows() >= set(writer.confirmed)
 
 
 @pytest.mark.longest(900)
