@@ -215,20 +215,25 @@ def hang(site: DataSite, machine: Machine) -> Iterator[None]:
     Path(machine.cgroup, "cgroup.freeze").write_text("0")
 
 
-def revoke_leases(machine: Machine) -> None:
-    """As an etcd leader may do after a stall."""
+def ask_etcd(machine: Machine, path: str, **body: str) -> dict[str, Any]:
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     context.load_cert_chain(*(machine.path(f"/run/bramble-data/config/{name}.pem") for name in ("cert", "key")))
 
-    def post(path: str, body: dict) -> dict:
+    def post() -> dict[str, Any]:
         with contextlib.closing(HTTPSConnection(machine.address, 7440, timeout=30, context=context)) as etcd:
-            etcd.request("POST", f"/v3/lease/{path}", json.dumps(body))
+            etcd.request("POST", f"/v3/{path}", json.dumps(body))
             answer = etcd.getresponse()
-            assert answer.status == 200
-            return json.load(answer)
+            assert answer.status == 200, answer.read()
+            return cast(dict[str, Any], json.load(answer))
 
-    within(machine.namespace, lambda: [post("revoke", lease) for lease in post("leases", {})["leases"]])
+    return within(machine.namespace, post)
+
+
+def revoke_leases(machine: Machine) -> None:
+    """As an etcd leader may do after a stall."""
+    for lease in ask_etcd(machine, "lease/leases")["leases"]:
+        ask_etcd(machine, "lease/revoke", **lease)
 
 
 class Writer:

@@ -5,7 +5,7 @@ import time
 from pathlib import Path
 
 import pytest
-from databases import FAULTS, SEED, choose_faults, data_site, revoke_leases
+from databases import FAULTS, SEED, ask_etcd, choose_faults, data_site, revoke_leases
 from folders import Book
 
 
@@ -120,6 +120,24 @@ def test_a_revoked_lease_loses_no_row_and_never_runs_the_app_twice(deb):
                 revoke_leases(site.first)
                 site.rack.wait_until(lambda started=started: writer.starts[-1] != started, "the app restarts", 120)
         assert book.rows() >= set(writer.confirmed)
+
+
+@pytest.mark.longest(900)
+def test_a_successor_waits_for_the_fence_if_the_lease_of_a_cut_off_owner_is_revoked(deb):
+    with data_site(3, deb) as site:
+        site.add_engines()
+        book = Book(site).add()
+        with book.writing() as writer:
+            owner = book.wait_copies()
+            site.first = next(machine for machine in site.machines if machine is not owner)
+            # An election in etcd would delay the revocation until the fence has nearly expired.
+            status = ask_etcd(owner, "maintenance/status")
+            if status["leader"] == status["header"]["member_id"]:
+                target = ask_etcd(site.first, "maintenance/status")["header"]["member_id"]
+                ask_etcd(owner, "maintenance/transfer-leadership", targetID=target)
+            site.rack.blackhole(owner)
+            revoke_leases(site.first)
+            writer.wait_for_writes()
 
 
 @pytest.mark.longest(900)

@@ -8,7 +8,7 @@ import Wire
 /// A tick is a second. A node reads etcd, asks its peers and executes its step in separate ticks at random, so it acts on
 /// stale views, and can fail in between.
 struct FolderSimulation {
-    enum Fault: CaseIterable { case drain, daemonRestart, powerCut, split, hang, hungDaemon, fullVolume }
+    enum Fault: CaseIterable { case drain, daemonRestart, powerCut, split, hang, hungDaemon, fullVolume, revocation }
 
     private struct Node {
         var machine = FolderMachine(interval: .seconds(FolderSimulation.interval))
@@ -66,7 +66,9 @@ struct FolderSimulation {
             for _ in 0..<Int.random(in: 0...12, using: &random) { tick() }
             let owner = nodes.firstIndex(where: \.copy.isRunning)
             let index = (Bool.random(using: &random) ? owner : nil) ?? .random(in: 0..<3, using: &random)
-            guard nodes[index].fault == nil, let kind = faults.randomElement(using: &random) else { continue }
+            let kind = faults.randomElement(using: &random)!
+            if kind == .revocation, hasMajority { leaseEnd = now }
+            guard kind != .revocation, nodes[index].fault == nil else { continue }
             nodes[index].fault = (kind, now + (kind == .daemonRestart ? 2 : .random(in: 1...30, using: &random)))
             guard kind == .powerCut || kind == .daemonRestart else { continue }
             let old = nodes[index]
@@ -138,6 +140,9 @@ struct FolderSimulation {
                 let answer = isPresent && !nodes[other].has(.hungDaemon) ? nodes[other].answer : nil
                 view.copies[Self.ids[other]] = answer
                 if answer == nil { isPresent ? (view.hasSilentNode = true) : (view.hasAbsentNode = true) }
+            }
+            if let lease = view.keys?.lease, lease == keys.lease, view.copies[lease.node] == nil, reachesEtcd(index) {
+                view.leaseTTL = leaseEnd - now - 1
             }
             view.exists = exists
             (nodes[index].view, nodes[index].hasAsked) = (view, true)

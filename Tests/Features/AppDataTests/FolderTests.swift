@@ -74,6 +74,20 @@ private func copy(_ numbers: UInt32..., hasLocal: Bool = false) -> FolderCopy {
         #expect(view.election(waitsForPeers: false) == .outdated)
     }
 
+    @Test(arguments: [(2, 0), (3, 12), (14, 12)])
+    func onlyALeaseThatEndsEarlyDelaysTheTakeover(lastTTL: Int, delay: Int) {
+        var machine = FolderMachine(interval: .seconds(60))
+        let keys = FolderKeys(lease: .init(node: a, epoch: epoch, id: ""), record: FolderRecord(owner: "\(a)"))
+        var view = FolderView(
+            node: b, keys: keys, leaseTTL: lastTTL, copies: [b: copy(1), c: copy(1)], placed: [a, b, c])
+        #expect(machine.nextStep(in: view, at: .zero, time: 0) == nil)
+        (view.keys!.lease, view.leaseTTL) = (nil, nil)
+        let takeover = (0..<30).first {
+            machine.nextStep(in: view, at: Instant.zero.advanced(by: .seconds(1 + $0)), time: 0) != nil
+        }
+        #expect(takeover == delay)
+    }
+
     @Test func onlyAFullVolumeDropsHistoryAndNeverTheParentOfATransfer() {
         var machine = FolderMachine(interval: .seconds(60))
         let keys = FolderKeys(lease: .init(node: a, epoch: epoch, id: ""))

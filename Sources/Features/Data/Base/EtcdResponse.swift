@@ -58,6 +58,8 @@ struct EtcdResponse: Decodable {
     let succeeded: Bool?
     /// A new lease's.
     let id: String?
+    /// The seconds that a lease has left; -1 if it has ended.
+    let ttl: String?
     let result: Renewal?
 
     subscript(key: String) -> Pair? { kvs?.first { $0.name == key } }
@@ -65,5 +67,6 @@ struct EtcdResponse: Decodable {
     enum CodingKeys: String, CodingKey {
         case header, kvs, members, succeeded, result
         case id = "ID"
+        case ttl = "TTL"
     }
 }

@@ -155,6 +155,9 @@ struct FolderController {
             view.copies[response.member.id] = response.reply.flatMap(GetFolderCopy.output(of:))
         }
         view.copies[id] = own
+        if let lease = view.keys?.lease, view.copies[lease.node] == nil {
+            view.leaseTTL = await services.leases(of: app)?.timeToLive(of: lease)
+        }
         view.hasSilentNode = view.copies.count <= responses.count
         view.hasAbsentNode = node.knownMembers.contains { !$0.state.isPresent }
         view.exists = node.records.folderNames.contains(app) || !node.hasCurrentSettings || node.hasUnsyncedPeers

@@ -65,6 +65,12 @@ struct FolderLeases: Sendable {
         return try await client.etcd("kv/txn", transaction, at: endpoint).succeeded == true
     }
 
+    /// Returns the whole seconds that the lease has left; nil if it has ended, or etcd doesn't answer.
+    func timeToLive(of lease: FolderKeys.Lease) async -> Int? {
+        let response = try? await client.etcd("lease/timetolive", ["ID": .text(lease.id)], at: endpoint)
+        return response.flatMap { Int($0.ttl ?? "0") }.flatMap { $0 < 0 ? nil : $0 }
+    }
+
     /// The app must have stopped.
     func release(_ lease: FolderKeys.Lease) async throws(DataFailure) {
         unlink(deadlinePath)

@@ -46,6 +46,8 @@ struct FolderMachine {
     var interval: Duration
 
     private var vacantSince: Instant?
+    /// When the lease was last seen so close to its timeout that the fence had stopped the app.
+    private var fencedAt: Instant?
     private var lastSnapshot: Instant?
     private var lastDrop: (snapshot: SnapshotID, at: Instant)?
     /// The oldest snapshot that no other node has, and when this node first saw it.
@@ -59,6 +61,8 @@ struct FolderMachine {
     static let maxLag = Duration.seconds(600)
     /// How long an election waits for a node that is present.
     static let electionTimeout = Duration.seconds(10)
+    /// How long after a renewal the fence has certainly stopped the app. It checks twice a second.
+    static let fenceTimeout = Duration.seconds(FolderLeases.timeout.fence + 1)
     /// How long the app may be stopped for a successor to fetch the final snapshot.
     static let maxHandover = Duration.seconds(60)
     /// Longer than a takeover. After that, requests no longer wait.
@@ -69,7 +73,11 @@ struct FolderMachine {
     /// The result of the election; nil while the lease is taken, or unknown.
     func election(in view: FolderView, at now: Instant) -> FolderView.Election? {
         guard view.keys != nil, view.keys?.lease == nil else { return nil }
-        return view.election(waitsForPeers: (vacantSince ?? now).duration(to: now) < Self.electionTimeout)
+        let since = vacantSince ?? now
+        // etcd may revoke a lease before its timeout, such as after a stall. Then the fence hasn't stopped the app yet.
+        let hasTimedOut = fencedAt.map { $0.duration(to: since) < .seconds(5) } == true
+        if !hasTimedOut, view.lastOwnerMayRun, since.duration(to: now) < Self.fenceTimeout { return .pending }
+        return view.election(waitsForPeers: since.duration(to: now) < Self.electionTimeout)
     }
 
     /// Returns this node's role, which decides where requests go. An owner keeps the `since` of its `current` role.
@@ -86,6 +94,9 @@ struct FolderMachine {
     /// - Parameter time: The seconds since 1970.
     mutating func nextStep(in view: FolderView, at now: Instant, time: UInt64) -> Step? {
         vacantSince = view.keys != nil && view.keys?.lease == nil ? vacantSince ?? now : nil
+        if let ttl = view.leaseTTL {
+            fencedAt = Duration.seconds(FolderLeases.timeout.lease - ttl) > Self.fenceTimeout ? now : nil
+        }
         guard let keys = view.keys, view.own.freeBytes != nil else { return nil }
         let (own, epoch) = (view.own, keys.lease?.node == view.node ? keys.lease?.epoch : nil)
         if own.problem != nil, let step = prune(view, at: now) { return step }

@@ -61,6 +61,8 @@ struct FolderView: Equatable, Sendable {
     var node: NodeID
     /// Nil without a majority.
     var keys: FolderKeys?
+    /// The whole seconds that the lease has left. It is only read while its holder doesn't answer.
+    var leaseTTL: Int?
     /// The answers of the nodes, this one's too.
     var copies: [NodeID: FolderCopy] = [:]
     /// The nodes that should have a copy, the preferred owner first.
@@ -76,6 +78,17 @@ struct FolderView: Equatable, Sendable {
     /// The copy of the lease's holder, once that has its live folder.
     var owner: FolderCopy? {
         keys?.lease.flatMap { lease in copies[lease.node].flatMap { $0.live == lease.epoch ? $0 : nil } }
+    }
+
+    /// Whether the last holder of the lease may still run the app.
+    var lastOwnerMayRun: Bool {
+        guard let node = keys?.record.owner.flatMap({ NodeID($0) }), !hasFinalSnapshot else { return false }
+        return copies[node]?.isRunning ?? true
+    }
+
+    /// Whether a node with a volume has the final snapshot of the last lease. Nothing is newer than that.
+    private var hasFinalSnapshot: Bool {
+        copies.values.filter { $0.freeBytes != nil }.compactMap(\.newest).contains { keys?.record.endsWith($0) == true }
     }
 
     /// Whether this node should give the folder to another one.
@@ -102,9 +115,7 @@ struct FolderView: Equatable, Sendable {
     /// - Parameter waitsForPeers: Whether to wait for nodes that are silent, or have yet to seal their live folder.
     func election(waitsForPeers: Bool) -> Election {
         let able = copies.filter { $0.value.freeBytes != nil }
-        // Nothing is newer than the final snapshot of the last lease.
-        let isComplete = able.values.contains { copy in copy.newest.map { keys?.record.endsWith($0) == true } == true }
-        if waitsForPeers, !isComplete, hasSilentNode || copies.values.contains(where: { $0.live != nil }) {
+        if waitsForPeers, !hasFinalSnapshot, hasSilentNode || copies.values.contains(where: { $0.live != nil }) {
             return .pending
         }
         if let choice = keys?.record.choice.flatMap({ NodeID($0) }) {
