@@ -19,6 +19,7 @@ struct FolderSimulation {
         var view: FolderView?
         var hasAsked = false
         var lease: FolderKeys.Lease?
+        var fenced: Epoch?
         var deadline = 0
         var fault: (kind: Fault, until: Int)?
 
@@ -106,7 +107,10 @@ struct FolderSimulation {
         }
         for index in nodes.indices.shuffled(using: &random)
         where !nodes[index].has(.powerCut, .hang, .hungDaemon, .daemonRestart) {
-            renew(index)
+            if !renew(index), reachesEtcd(index), let lease = keys.lease {
+                let age = Duration.seconds(FolderLeases.timeout.lease - (leaseEnd - now))
+                nodes[index].fenced = age >= FolderMachine.fenceTimeout ? lease.epoch : nil
+            }
             for _ in 0..<Int.random(in: 1...4, using: &random) { advance(index) }
         }
         if nodes.count(where: { $0.copy.isRunning && !$0.has(.hang) }) > 1 {
@@ -116,7 +120,6 @@ struct FolderSimulation {
 
     private func reachesEtcd(_ index: Int) -> Bool { hasMajority && nodes[index].isReachable }
 
-    @discardableResult
     private mutating func renew(_ index: Int) -> Bool {
         guard reachesEtcd(index), let lease = nodes[index].lease, lease == keys.lease else { return false }
         (leaseEnd, nodes[index].deadline) = (now + FolderLeases.timeout.lease, now + Int(FolderLeases.timeout.fence))
@@ -141,10 +144,7 @@ struct FolderSimulation {
                 view.copies[Self.ids[other]] = answer
                 if answer == nil { isPresent ? (view.hasSilentNode = true) : (view.hasAbsentNode = true) }
             }
-            if let lease = view.keys?.lease, lease == keys.lease, view.copies[lease.node] == nil, reachesEtcd(index) {
-                view.leaseTTL = leaseEnd - now - 1
-            }
-            view.exists = exists
+            (view.exists, view.fenced) = (exists, nodes[index].fenced)
             (nodes[index].view, nodes[index].hasAsked) = (view, true)
             return
         }

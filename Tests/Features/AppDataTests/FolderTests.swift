@@ -74,18 +74,25 @@ private func copy(_ numbers: UInt32..., hasLocal: Bool = false) -> FolderCopy {
         #expect(view.election(waitsForPeers: false) == .outdated)
     }
 
-    @Test(arguments: [(2, 0), (3, 12), (14, 12)])
-    func onlyALeaseThatEndsEarlyDelaysTheTakeover(lastTTL: Int, delay: Int) {
-        var machine = FolderMachine(interval: .seconds(60))
-        let keys = FolderKeys(lease: .init(node: a, epoch: epoch, id: ""), record: FolderRecord(owner: "\(a)"))
-        var view = FolderView(
-            node: b, keys: keys, leaseTTL: lastTTL, copies: [b: copy(1), c: copy(1)], placed: [a, b, c])
-        #expect(machine.nextStep(in: view, at: .zero, time: 0) == nil)
-        (view.keys!.lease, view.leaseTTL) = (nil, nil)
-        let takeover = (0..<30).first {
-            machine.nextStep(in: view, at: Instant.zero.advanced(by: .seconds(1 + $0)), time: 0) != nil
+    @Test func aTakeoverWaitsForTheFenceUnlessTheAppIsKnownToHaveStopped() {
+        var (machine, now) = (FolderMachine(interval: .seconds(60)), Instant.zero)
+        let keys = FolderKeys(record: FolderRecord(owner: "\(a)"))
+        var view = FolderView(node: b, keys: keys, fenced: epoch, copies: [b: copy(1)], placed: [a, b, c])
+        func delay(afterLeaseAt revision: Int) -> Int? {
+            view.keys!.record.revision = revision
+            return (0..<30).first { _ in
+                now = now.advanced(by: .seconds(1))
+                return machine.nextStep(in: view, at: now, time: 0) != nil
+            }
         }
-        #expect(takeover == delay)
+        #expect(delay(afterLeaseAt: 1) == 0)
+        // This node hasn't seen these leases at all.
+        #expect([delay(afterLeaseAt: 7), delay(afterLeaseAt: 8)] == [12, 12])
+        view.copies[b]!.snapshots = [SnapshotID(epoch: epoch, number: 2, time: 0, isFinal: true)]
+        view.fenced = nil
+        #expect(delay(afterLeaseAt: 2) == 0)
+        view.keys!.generation = 2
+        #expect(delay(afterLeaseAt: 3) == 12)
     }
 
     @Test func onlyAFullVolumeDropsHistoryAndNeverTheParentOfATransfer() {

@@ -42,6 +42,8 @@ struct FolderController {
                 while await sleepUnlessCancelled(.seconds(1)) {
                     if let lease = services.state.value.folders[app]?.lease {
                         await services.leases(of: app)?.renew(lease)
+                    } else {
+                        await Self.watchFence(of: app, services)
                     }
                 }
             }
@@ -53,6 +55,16 @@ struct FolderController {
         update { $0 = FolderState(role: $0.role.map { _ in .standby }, follows: $0.follows) }
         let volumes = FolderVolume.stored
         services.state.update { ($0.volumes, $0.problems["folder \(app)"]) = (volumes, nil) }
+    }
+
+    /// Notes whether the fence has stopped the app on an owner that is out of reach.
+    private static func watchFence(of app: String, _ services: DataServices) async {
+        guard let view = services.state.value.folders[app]?.view, let lease = view.keys?.lease else { return }
+        // The view is outdated while a step runs, such as a fetch from that owner.
+        let isPresent = services.context.node.view.node?.members.contains { $0.id == lease.node && $0.state.isPresent }
+        let isReachable = isPresent == true && view.copies[lease.node] != nil
+        guard let isFenced = isReachable ? false : await services.leases(of: app)?.isFenced(lease) else { return }
+        services.updateFolder(of: app) { $0.fenced = isFenced ? lease.epoch : nil }
     }
 
     private func update(_ change: (inout FolderState) -> Void) { services.updateFolder(of: app, change) }
@@ -155,9 +167,7 @@ struct FolderController {
             view.copies[response.member.id] = response.reply.flatMap(GetFolderCopy.output(of:))
         }
         view.copies[id] = own
-        if let lease = view.keys?.lease, view.copies[lease.node] == nil {
-            view.leaseTTL = await services.leases(of: app)?.timeToLive(of: lease)
-        }
+        view.fenced = state.fenced
         view.hasSilentNode = view.copies.count <= responses.count
         view.hasAbsentNode = node.knownMembers.contains { !$0.state.isPresent }
         view.exists = node.records.folderNames.contains(app) || !node.hasCurrentSettings || node.hasUnsyncedPeers

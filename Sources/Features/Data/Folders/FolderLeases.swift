@@ -25,10 +25,10 @@ struct FolderLeases: Sendable {
     }
 
     private func keys(in response: EtcdResponse) -> FolderKeys {
-        var keys = FolderKeys(revision: Int(response.header?.revision ?? "") ?? 0)
+        var keys = FolderKeys(generation: client.plan.number, revision: Int(response.header?.revision ?? "") ?? 0)
         if let pair = response[leaseKey], let node = NodeID(pair.text), let revision = Int(pair.created) {
             let epoch = Epoch(
-                generation: client.plan.number, revision: revision,
+                generation: keys.generation, revision: revision,
                 tag: UInt16(client.plan.nonce.prefix(4), radix: 16) ?? 0)
             keys.lease = .init(node: node, epoch: epoch, id: pair.lease ?? "")
         }
@@ -65,10 +65,12 @@ struct FolderLeases: Sendable {
         return try await client.etcd("kv/txn", transaction, at: endpoint).succeeded == true
     }
 
-    /// Returns the whole seconds that the lease has left; nil if it has ended, or etcd doesn't answer.
-    func timeToLive(of lease: FolderKeys.Lease) async -> Int? {
+    /// Whether the lease is so close to its timeout that the fence has stopped the app.
+    /// - Returns: Nil if the lease has ended, or etcd doesn't answer.
+    func isFenced(_ lease: FolderKeys.Lease) async -> Bool? {
         let response = try? await client.etcd("lease/timetolive", ["ID": .text(lease.id)], at: endpoint)
-        return response.flatMap { Int($0.ttl ?? "0") }.flatMap { $0 < 0 ? nil : $0 }
+        guard let response, let ttl = Int(response.ttl ?? "0"), ttl >= 0 else { return nil }
+        return .seconds(Self.timeout.lease - ttl) > FolderMachine.fenceTimeout
     }
 
     /// The app must have stopped.

@@ -155,6 +155,9 @@ struct FolderOperations: Sendable {
         }
         var record = keys.record
         record.choice = "\(id)"
+        if keys.lease == nil, state.value.folders[request.app]?.election == .pending {
+            throw Refusal("the Pis are still choosing a folder. Try again in 15 seconds. Nothing was changed")
+        }
         guard keys.lease == nil,
             [.ambiguous, .outdated, .impossible].contains(state.value.folders[request.app]?.election),
             try await leases.write(record, after: keys)

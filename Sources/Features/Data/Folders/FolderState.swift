@@ -11,6 +11,8 @@ struct FolderState: Equatable, Sendable {
     var election: FolderView.Election?
     /// The lease that this node renews.
     var lease: FolderKeys.Lease?
+    /// Another node's lease that was last seen with its fence expired.
+    var fenced: Epoch?
     /// Counts the changes of the volume and the record that the controller hasn't made itself.
     var changes = 0
     /// Whether a restore has stopped the app, or is about to.

@@ -2,8 +2,8 @@ internal import Wire
 
 /// Decides what one node does next for one folder. It does no I/O.
 ///
-/// Only the holder of etcd's lease has a live folder, and `data/fence` stops the app before that lease can end. The
-/// other nodes pull its snapshots. A node that finds itself without the lease seals its live folder as a final
+/// Only the holder of etcd's lease has a live folder, and `data/fence` stops the app before that lease can time out.
+/// The other nodes pull its snapshots. A node that finds itself without the lease seals its live folder as a final
 /// snapshot. So an election only compares snapshots, and a planned move is an election in which a successor has the
 /// final one.
 struct FolderMachine {
@@ -46,8 +46,8 @@ struct FolderMachine {
     var interval: Duration
 
     private var vacantSince: Instant?
-    /// When the lease was last seen so close to its timeout that the fence had stopped the app.
-    private var fencedAt: Instant?
+    /// When this node first saw that the last lease had ended. The record's revision identifies that lease.
+    private var leaseEnd: (revision: Int, at: Instant)?
     private var lastSnapshot: Instant?
     private var lastDrop: (snapshot: SnapshotID, at: Instant)?
     /// The oldest snapshot that no other node has, and when this node first saw it.
@@ -61,7 +61,7 @@ struct FolderMachine {
     static let maxLag = Duration.seconds(600)
     /// How long an election waits for a node that is present.
     static let electionTimeout = Duration.seconds(10)
-    /// How long after a renewal the fence has certainly stopped the app. It checks twice a second.
+    /// How long after a renewal the fence has certainly stopped the app, with the time between its checks.
     static let fenceTimeout = Duration.seconds(FolderLeases.timeout.fence + 1)
     /// How long the app may be stopped for a successor to fetch the final snapshot.
     static let maxHandover = Duration.seconds(60)
@@ -72,12 +72,11 @@ struct FolderMachine {
 
     /// The result of the election; nil while the lease is taken, or unknown.
     func election(in view: FolderView, at now: Instant) -> FolderView.Election? {
-        guard view.keys != nil, view.keys?.lease == nil else { return nil }
-        let since = vacantSince ?? now
-        // etcd may revoke a lease before its timeout, such as after a stall. Then the fence hasn't stopped the app yet.
-        let hasTimedOut = fencedAt.map { $0.duration(to: since) < .seconds(5) } == true
-        if !hasTimedOut, view.lastOwnerMayRun, since.duration(to: now) < Self.fenceTimeout { return .pending }
-        return view.election(waitsForPeers: since.duration(to: now) < Self.electionTimeout)
+        guard let keys = view.keys, keys.lease == nil else { return nil }
+        // etcd may revoke a lease before its timeout, such as after a stall.
+        let ended = leaseEnd.flatMap { $0.revision == keys.record.revision ? $0.at : nil } ?? now
+        if view.lastOwnerMayRun, ended.duration(to: now) < Self.fenceTimeout { return .pending }
+        return view.election(waitsForPeers: (vacantSince ?? now).duration(to: now) < Self.electionTimeout)
     }
 
     /// Returns this node's role, which decides where requests go. An owner keeps the `since` of its `current` role.
@@ -94,10 +93,8 @@ struct FolderMachine {
     /// - Parameter time: The seconds since 1970.
     mutating func nextStep(in view: FolderView, at now: Instant, time: UInt64) -> Step? {
         vacantSince = view.keys != nil && view.keys?.lease == nil ? vacantSince ?? now : nil
-        if let ttl = view.leaseTTL {
-            fencedAt = Duration.seconds(FolderLeases.timeout.lease - ttl) > Self.fenceTimeout ? now : nil
-        }
         guard let keys = view.keys, view.own.freeBytes != nil else { return nil }
+        if keys.lease == nil, leaseEnd?.revision != keys.record.revision { leaseEnd = (keys.record.revision, now) }
         let (own, epoch) = (view.own, keys.lease?.node == view.node ? keys.lease?.epoch : nil)
         if own.problem != nil, let step = prune(view, at: now) { return step }
         if let live = own.live, live != epoch || own.newest?.epoch == live && own.newest?.isFinal == true {
@@ -110,7 +107,7 @@ struct FolderMachine {
         }
         var record = keys.record
         if own.newest == nil { record.loss = nil }
-        if let base = own.newest, record.owner == nil ? !base.isFinal : !record.endsWith(base) {
+        if let base = own.newest, record.owner == nil ? !base.isFinal : !keys.endsWith(base) {
             record.loss = .init(node: record.owner, base: base, time: time)
         }
         (record.owner, record.revision) = ("\(view.node)", keys.revision)

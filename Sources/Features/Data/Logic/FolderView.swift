@@ -19,11 +19,6 @@ struct FolderRecord: Codable, Hashable, Sendable {
     /// The node whose copy counts, whatever it has. The owner of the cluster chooses it.
     var choice: String?
     var loss: Loss?
-
-    /// Whether a snapshot has all that the last owner has written.
-    func endsWith(_ snapshot: SnapshotID) -> Bool {
-        owner != nil && snapshot.isFinal && snapshot.epoch.revision > revision
-    }
 }
 
 /// What a majority of etcd has confirmed about a folder.
@@ -39,8 +34,18 @@ struct FolderKeys: Equatable, Sendable {
     var record = FolderRecord()
     /// The revision of the record's last change; 0 if there is none. Each write compares it.
     var recordRevision = 0
+    /// etcd's generation. Revisions start over in each.
+    var generation = 1
     /// etcd's revision at the time of the read.
     var revision = 0
+
+    /// Whether this is the epoch of the last lease.
+    func isLast(_ epoch: Epoch) -> Bool {
+        record.owner != nil && epoch.generation == generation && epoch.revision > record.revision
+    }
+
+    /// Whether a snapshot has all that the last owner has written.
+    func endsWith(_ snapshot: SnapshotID) -> Bool { snapshot.isFinal && isLast(snapshot.epoch) }
 }
 
 /// What one node knows about a folder. etcd is read before the nodes are asked, so no answer is older than `keys`.
@@ -48,7 +53,7 @@ struct FolderView: Equatable, Sendable {
     /// Who should take a lease that is free.
     enum Election: Equatable {
         case node(NodeID)
-        /// A node is about to report more.
+        /// A node is about to report more, or the last owner's fence is about to expire.
         case pending
         /// Several nodes have a state folder of their own, or may have.
         case ambiguous
@@ -61,8 +66,8 @@ struct FolderView: Equatable, Sendable {
     var node: NodeID
     /// Nil without a majority.
     var keys: FolderKeys?
-    /// The whole seconds that the lease has left. It is only read while its holder doesn't answer.
-    var leaseTTL: Int?
+    /// A lease that was last seen with its fence expired.
+    var fenced: Epoch?
     /// The answers of the nodes, this one's too.
     var copies: [NodeID: FolderCopy] = [:]
     /// The nodes that should have a copy, the preferred owner first.
@@ -82,13 +87,15 @@ struct FolderView: Equatable, Sendable {
 
     /// Whether the last holder of the lease may still run the app.
     var lastOwnerMayRun: Bool {
-        guard let node = keys?.record.owner.flatMap({ NodeID($0) }), !hasFinalSnapshot else { return false }
-        return copies[node]?.isRunning ?? true
+        guard let keys, let node = keys.record.owner.flatMap({ NodeID($0) }) else { return false }
+        // An answer may be from just before the app's start, so `isRunning` proves nothing.
+        let hasStopped = copies[node].map { $0.live == nil } == true
+        return !hasStopped && !hasFinalSnapshot && fenced.map(keys.isLast) != true
     }
 
     /// Whether a node with a volume has the final snapshot of the last lease. Nothing is newer than that.
     private var hasFinalSnapshot: Bool {
-        copies.values.filter { $0.freeBytes != nil }.compactMap(\.newest).contains { keys?.record.endsWith($0) == true }
+        copies.values.filter { $0.freeBytes != nil }.compactMap(\.newest).contains { keys?.endsWith($0) == true }
     }
 
     /// Whether this node should give the folder to another one.
