@@ -28,8 +28,6 @@ from registry import HOST
 
 # Emulation makes a card this many times slower than a machine.
 SLOWDOWN = 12
-# Of the timer that QEMU gives a Cortex-A72.
-TIMER_HERTZ = 62_500_000
 # With room for the engines, an image and a database.
 CARD_SIZE = 8 << 30
 # A card has no Python, which the stand-in for cloudflared needs. The engines' file is a root file system with one.
@@ -67,8 +65,7 @@ class CardHome(Bench, Home):
     def __init__(self, internet: Internet, name: str, cgnat: bool, count: int, dilation: int) -> None:
         Home.__init__(self, internet, name, cgnat, ipv6=False)
         self.add_guests(count, image(), processors=1)
-        # A kernel that overestimates its timer's frequency has a slow clock.
-        subprocess.run(["fdtput", self.tree, "/timer", "clock-frequency", str(TIMER_HERTZ * dilation)], check=True)
+        self.slow_clocks(dilation)
 
     @property
     def machines(self) -> list[Machine]:

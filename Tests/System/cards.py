@@ -89,7 +89,7 @@ def lights_agree(bench: "Bench", guests: "list[Guest] | None" = None) -> None:
     def agree() -> bool:
         signals = {guest: guest.status().signal for guest in guests}
         return set(signals.values()) == {"leader" + fewer, "member" + fewer} and \
-            all(shows(watched(guest, 3), signal) for guest, signal in signals.items())
+            all(shows(watched(guest, 3 * bench.dilation), signal) for guest, signal in signals.items())
 
     bench.wait_until(agree, "their lights say so", BOOT)
 

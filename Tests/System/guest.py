@@ -34,6 +34,8 @@ INTERVAL = 'interval = "500ms"'
 PATIENCE = "systemd.default_timeout_start_sec=900"
 # Address randomization and page table isolation defeat QEMU's caches. No test depends on them.
 FAST_EMULATION = "mitigations=off kpti=0 nokaslr norandmaps"
+# Of the timer that QEMU gives a Cortex-A72.
+TIMER_HERTZ = 62_500_000
 
 
 def slow_watchdog(seconds: int) -> str:
@@ -280,6 +282,8 @@ class Bench(Lab):
     guest_type = Guest
     # Each check starts a process in the guest. Under emulation, a tight loop takes most of its CPU time.
     poll_interval = 2
+    # How many times slower the guests' clocks run.
+    dilation: int = 1
 
     def __init__(self, guests: int, path: str, processors: int | None = None):
         super().__init__(0)
@@ -291,6 +295,11 @@ class Bench(Lab):
         self.processors = str(processors or (2 if guests == 1 else 1))
         self.tree = self._tree()
         self.guests = [self.guest_type(self, index + 1, os.path.abspath(path)) for index in range(guests)]
+
+    def slow_clocks(self, dilation: int) -> None:
+        """Call it before the guests start. A kernel that overestimates its timer's frequency has a slow clock."""
+        self.dilation = dilation
+        subprocess.run(["fdtput", self.tree, "/timer", "clock-frequency", str(TIMER_HERTZ * dilation)], check=True)
 
     def _tree(self) -> str:
         """The device tree of QEMU's `virt`, in which three lines of its chip have the names that the overlay gives to a Pi's."""

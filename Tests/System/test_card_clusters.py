@@ -9,7 +9,7 @@ import pytest
 
 from cards import BOOT, customized, floating_address, image, leader, lights_agree, switch_on
 from dhcp import Dnsmasq
-from guest import INTERVAL, Bench, Guest
+from guest import Bench, Guest
 from multicast import NAME, Names
 
 pytestmark = pytest.mark.card
@@ -117,12 +117,14 @@ def test_ssh_keys_reach_a_blank_card_and_a_removed_one_stays_out(tmp_path):
 
 
 def test_five():
-    with Bench(5, image()) as bench, Dnsmasq(bench):
-        # Five guests share two cores: each stalls for longer than on the other benches, most of all while they boot.
+    with Bench(5, image()) as bench, Dnsmasq(bench, lifetime="12h"):
+        # Gossip has a fixed probe interval. At full speed, five emulated cards spend all of two cores on it.
+        bench.slow_clocks(3)
+        # Without the hardware watchdog, whose clock isn't slowed down.
         for guest in bench.guests:
-            guest.write_boot("bramble.toml", guest.read_boot("bramble.toml").replace(INTERVAL, 'interval = "2s"'))
-            guest.watchdog_seconds = 180
-        switch_on(bench)
+            guest.start()
+        for guest in bench.guests:
+            guest.boot(BOOT)
         bench.wait_until(lambda: all(len(guest.status().alive) == 5 for guest in bench.guests), "all know all", BOOT)
         address, holder, rest = leader(bench)
         lights_agree(bench)
