@@ -67,7 +67,7 @@ struct FolderSimulation {
             for _ in 0..<Int.random(in: 0...12, using: &random) { tick() }
             let owner = nodes.firstIndex(where: \.copy.isRunning)
             let index = (Bool.random(using: &random) ? owner : nil) ?? .random(in: 0..<3, using: &random)
-            let kind = faults.randomElement(using: &random)!
+            guard let kind = faults.randomElement(using: &random) else { continue }
             if kind == .revocation, hasMajority { leaseEnd = now }
             guard kind != .revocation, nodes[index].fault == nil else { continue }
             nodes[index].fault = (kind, now + (kind == .daemonRestart ? 2 : .random(in: 1...30, using: &random)))
