@@ -52,15 +52,13 @@ def upgrade_during_download(machine: Machine) -> None:
     machine.run("apt-get", "--error-on=any", "update", check=True)
     with rack.wait_until(lambda: start_download(machine), "it sends the file") as answer, ThreadPoolExecutor() as pool:
         upgrade = pool.submit(machine.run, "apt-get", "-y", "upgrade", timeout=300, check=True)
-        received = bytearray()
 
         def is_stopping() -> bool:
-            received.extend(answer.read(1024))
             return upgrade.done() or machine.shown("ActiveState") == "deactivating"
 
         rack.wait_until(is_stopping, "apt stops the old version", timeout=240)
         rack.stays_true(lambda: machine.daemon == before and not upgrade.done(), "apt waits for the download", 2)
-        assert received + answer.read() == LARGE
+        assert answer.read() == LARGE
         upgrade.result()
     assert machine.daemon != before
 
@@ -69,7 +67,9 @@ def upgrade_during_download(machine: Machine) -> None:
 def test_machines_install_from_the_repository_and_no_request_fails_in_an_upgrade(deb, tmp_path):
     folder = tmp_path / "repository"
     variables = os.environ | {"XDG_CONFIG_HOME": str(tmp_path), "BRAMBLE_APT_KEY": ""}
-    settings = {"floating": {"share": None, "share_by": "connection"}, "http": {"drain_timeout": "60s"}}
+    # The download is paused until apt stops the daemon.
+    timeouts = {"drain_timeout": "60s", "answer_timeout": "300s"}
+    settings = {"floating": {"share": None, "share_by": "connection"}, "http": timeouts}
     with Rack(2, settings) as rack, served(rack, folder) as url:
         rack.boot()
         subprocess.run([f"{PROJECT}/image/dist/repository", folder, url, deb], env=variables, check=True)
