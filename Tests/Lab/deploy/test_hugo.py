@@ -101,6 +101,7 @@ def test_the_status_names_why_a_build_has_failed(one):
         ({"hugo.sh": "hugo\r\n"}, "Windows line ends"),
         ({"hugo.sh": "./hugo.toml"}, "./hugo.toml isn't executable"),
         ({"hugo.sh": "set -x; : error: secret; echo error.html; echo fatal: sour; false"}, "It says: fatal: sour."),
+        ({"hugo.sh": r"printf '\033[31mException: sweet\033[0m\n'; false"}, "It says: Exception: sweet."),
         ({"hugo.sh": "cd web"}, "can't cd to web"),
         ({"hugo.sh": "python3 -m plums"}, "needs the package plums"),
         ({"hugo.sh": "echo 'Error: no jam! Please install it.'; false"}, "It says: no jam."),
