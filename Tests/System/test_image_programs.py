@@ -108,6 +108,27 @@ def test_a_lone_server_js_needs_one_drop_even_if_the_first_pull_fails(deb, tmp_p
         assert dashboard.findings("an app with an image") == []
 
 
+@pytest.mark.longest(600)
+def test_the_page_of_an_app_says_why_its_update_was_taken_back(deb, tmp_path):
+    with site_of(1, deb) as site, open_dashboard(site.rack) as dashboard:
+        site.registry.push("node", "docker.io/library/node:22-slim")
+        site.add("hello", image="node:22-slim", command="node server.js", port=8000, start_timeout="30s")
+        server = SERVER.replace("${TEXT}", "Hello")
+        site.bramble("app", "publish", "hello", site.folder("hello", {"server.js": server}))
+        dashboard.go("apps/hello")
+        card = dashboard.page.locator(".card.image")
+        for text, reason in (
+            (server.replace("8000", "8080"), "listens on port 8080, not on 8000. Set the app's port."),
+            ('require("express")', "has ended, or listens on no port."),
+        ):
+            site.refusal("app", "publish", "hello", site.folder("hello", {"server.js": text}))
+            expect(card).to_contain_text(reason)
+            site.wait_live("hello")
+        expect(card).not_to_contain_text("only a runtime")
+        site.bramble("app", "publish", "hello", site.folder("hello", {"server.js": server + "// 2"}))
+        expect(card).not_to_contain_text("didn't answer")
+
+
 def build_and_publish(dashboard, generator):
     box = dashboard.page.locator(".upload")
     expect(box).to_contain_text(f"This looks like {generator}")

@@ -12,9 +12,10 @@ package struct ContainerSockets: Sendable {
     package var isListening: Bool { listening.contains(port) }
 
     /// Says why a container doesn't answer, and what to do. `sockets` is nil if it isn't running.
-    static func diagnosis(_ sockets: Self?) -> String {
+    static func diagnosis(_ sockets: Self?, hasCommand: Bool) -> String {
         guard let sockets, let other = sockets.listening.min() else {
-            return "its program has ended, or listens on no port. If the image is only a runtime, set the app's command"
+            return "its program has ended, or listens on no port"
+                + (hasCommand ? "" : ". If the image is only a runtime, set the app's command")
         }
         return sockets.isListening
             ? "its program listens, but fails its check"

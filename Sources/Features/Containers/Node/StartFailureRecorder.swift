@@ -3,6 +3,7 @@ internal import ControlAPI
 internal import FeatureKit
 internal import Logging
 internal import NodeCore
+internal import Settings
 
 /// Tells the owner why a container didn't answer. The reason is a job state, so that all nodes and homes show it.
 package final class StartFailureRecorder: Job {
@@ -14,7 +15,10 @@ package final class StartFailureRecorder: Job {
 
     /// Records why an app's container didn't answer in time. Call it before the container is stopped.
     package func recordFailure(of app: String) {
-        let reason = ContainerSockets.diagnosis(ContainerSockets(of: app))
+        let hasCommand: Bool = context.node.view.configuration.programs.contains {
+            $0.name == app && !$0.container.command.isEmpty
+        }
+        let reason = ContainerSockets.diagnosis(ContainerSockets(of: app), hasCommand: hasCommand)
         let text = "The app \(app) didn't answer: \(reason)."
         context.logger.error("\(text)")
         context.events.record(.app, text, level: .warning)

@@ -129,6 +129,9 @@ struct ImageReporter: Job {
         (status.digest, status.bytes) = (current?.container?.summary.digest, current?.container?.imageSize)
         status.volumes = Set((current?.container?.summary.volumes ?? []) + app.container.volumes).sorted()
         status.finishedRequest = state.finishedRequest
+        status.startProblem = node.records.value(String.self, at: ImageState.startFailureKey(of: name)).map {
+            TerminalText.escape($0)
+        }
         if state.wanted == hashes.wanted, state.problemRelease == release?.short {
             status.problem = state.problem.map { TerminalText.escape($0) }
         }
@@ -147,20 +150,19 @@ struct ImageReporter: Job {
             let problem = status.problem.map { state.isTransient ? $0 + " Bramble tries again." : $0 }
             let result = release == nil ? "" : " The app runs its earlier release."
             status.state = .failed
-            status.problem = (problem ?? rollbackProblem(of: app, node)) + result
+            status.problem = (problem ?? rollbackProblem(of: app, reason: status.startProblem)) + result
         }
         return status
     }
 
     /// Says why the release with an app's image is no longer the current one.
-    private func rollbackProblem(of app: Configuration.App, _ node: NodeSnapshot) -> String {
+    private func rollbackProblem(of app: Configuration.App, reason: String?) -> String {
         let release = "The release with \(app.container.image)"
-        guard let reason = node.records.value(String.self, at: ImageState.startFailureKey(of: app.name)) else {
+        guard let reason else {
             return "\(release) was taken back or removed. If you didn't do that, `bramble logs` shows why. "
                 + "To start it again, run `bramble app update \(app.name)`. Otherwise change the image in the settings, or delete the entry there."
         }
-        return
-            "\(release) didn't answer: \(TerminalText.escape(reason)). `bramble logs --app \(app.name)` has its output."
+        return "\(release) didn't answer: \(reason). `bramble logs --app \(app.name)` has its output."
     }
 
     private func localProblem(of app: Configuration.App, _ node: NodeSnapshot) -> String? {

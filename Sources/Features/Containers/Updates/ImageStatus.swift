@@ -26,6 +26,8 @@ package struct ImageStatus: Codable, Hashable, Sendable {
     var node: String?
     /// The cause and the fix. An app that is `ready` has one if its last update has failed.
     package var problem: String?
+    /// Why the last new release or setting didn't answer. It outlasts the rollback.
+    var startProblem: String?
     /// The folders that each node keeps.
     var volumes: [String]?
     /// The last request for an update that has a result.
@@ -47,6 +49,7 @@ package struct ImageStatus: Codable, Hashable, Sendable {
 
     enum CodingKeys: String, CodingKey {
         case app, reference, state, digest, bytes, node, problem, volumes
+        case startProblem = "start_problem"
         case doneBytes = "done_bytes"
         case totalBytes = "total_bytes"
         case finishedRequest = "finished_request"

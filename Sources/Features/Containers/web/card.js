@@ -11,7 +11,8 @@ import { button, card, facts, format, h, meter, toast } from "../../ui/index.js"
 /**
  * @typedef {{
  *   app: string, reference: string, state: "pulling" | "building" | "waiting" | "ready" | "failed", digest?: string, bytes?: number,
- *   done_bytes?: number, total_bytes?: number, node?: string, problem?: string, volumes?: string[], finished_request?: number,
+ *   done_bytes?: number, total_bytes?: number, node?: string, problem?: string, start_problem?: string, volumes?: string[],
+ *   finished_request?: number,
  * }} Image
  */
 
@@ -75,6 +76,7 @@ export const appCards = (status, app) => {
   const { reference, state, digest, bytes, problem } = image;
   const isFile = findApp(status, app)?.image === "file";
   const isBusy = state === "pulling" || state === "building";
+  const wasRefused = state === "ready" && image.start_problem && findApp(status, app)?.copies.some((copy) => copy.refused_release);
   const label = state === "waiting" ? "Start without a folder" : "Update the image";
   return card(
     {
@@ -87,6 +89,7 @@ export const appCards = (status, app) => {
     },
     progress(status, app),
     !isReported("image", app) && message("bad", problem),
+    wasRefused && message("bad", `The new release didn't answer: ${image.start_problem}.`),
     digest && facts([["Digest", h("code", { title: digest }, digest.replace(/^\w+:/, "").slice(0, 12))], bytes && ["Size", format.bytes(bytes)]]),
   );
 };
