@@ -42,7 +42,7 @@ export function appResult(upload, report, again) {
   const where = refused.length > 0 ? ` on ${format.list(refused)}` : "";
   const [tone, mark, title, text] =
     state === "failed"
-      ? ["bad", icon("error"), "Your app didn't start", `It didn't answer${where}.${isCurrent ? "" : " The Pis are as they were before."}`]
+      ? ["bad", icon("error"), "Your app didn't start", `It didn't answer${where}.${isCurrent ? "" : " Bramble has taken it back."}`]
       : state === "done"
         ? [where ? "warn" : "good", icon(where ? "warning" : "check"), "Your app is live", `It answers on ${done} of ${format.count(total, "Pi")}${where && `, but not${where}`}.`]
         : ["neutral", h("span", { class: "spinner" }), "Your app is starting", `The Pis start it one after the other. It answers on ${done} of ${total}.`];
