@@ -137,6 +137,8 @@ def test_a_successor_waits_for_the_fence_if_the_lease_of_a_cut_off_owner_is_revo
                 ask_etcd(owner, "maintenance/transfer-leadership", targetID=target)
             site.rack.blackhole(owner)
             revoke_leases(site.first)
+            choose = ("folder", "choose", "book", site.first.name)
+            site.rack.wait_until(lambda: "still choosing" in site.refusal(*choose), "the owner is told to wait", 30)
             writer.wait_for_writes()
 
 
