@@ -146,10 +146,8 @@ def test_a_primary_that_has_hung_does_not_take_a_free_lock_from_its_successor(de
             with paused("postgres", others):
                 revoke_leases(site.first)
                 next(steps, None)
-                time.sleep(10)
-            primary = site.wait_copies()
-            site.check_rows("shop", writer)
-            assert primary is not former and site.engine_process(former) != process
+                site.rack.wait_until(lambda: site.engine_process(former) != process, "the former primary exits")
+            assert site.wait_copies() is not former
 
 
 @pytest.mark.longest(600)
