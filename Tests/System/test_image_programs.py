@@ -113,17 +113,26 @@ def test_the_page_of_an_app_says_why_its_update_was_taken_back(deb, tmp_path):
     with site_of(1, deb) as site, open_dashboard(site.rack) as dashboard:
         site.registry.push("node", "docker.io/library/node:22-slim")
         site.add("hello", image="node:22-slim", command="node server.js", port=8000, start_timeout="30s")
-        server = SERVER.replace("${TEXT}", "Hello")
+        # A slow start, so that the page shows the rollback.
+        server = "setTimeout(() => {" + SERVER.replace("${TEXT}", "Hello") + "}, 10_000)"
         site.bramble("app", "publish", "hello", site.folder("hello", {"server.js": server}))
         dashboard.go("apps/hello")
-        card = dashboard.page.locator(".card.image")
+        main, card = dashboard.page.locator("main"), dashboard.page.locator(".card.image")
         for text, reason in (
             (server.replace("8000", "8080"), "listens on port 8080, not on 8000. Set the app's port."),
             ('require("express")', "has ended, or listens on no port."),
         ):
             site.refusal("app", "publish", "hello", site.folder("hello", {"server.js": text}))
+            expect(main).to_contain_text("The earlier one starts again.")
             expect(card).to_contain_text(reason)
             site.wait_live("hello")
+            expect(main).to_contain_text("The earlier one keeps running.")
+        # The failure of a setting doesn't replace that of the release.
+        site.bramble("config", "set", "app.hello.port", "8080")
+        site.wait_for_condition("app_rejected", "with its new")
+        site.bramble("config", "undo")
+        site.wait_live("hello")
+        expect(card).to_contain_text(reason)
         expect(card).not_to_contain_text("only a runtime")
         site.bramble("app", "publish", "hello", site.folder("hello", {"server.js": server + "// 2"}))
         expect(card).not_to_contain_text("didn't answer")

@@ -135,7 +135,9 @@ struct ProgramRollout {
         case .rollBack(let release, let previous):
             // A start is also abandoned when it is outdated.
             let hasFailed = update.lastRejected == release || update.restart == .failed
-            if hasFailed, settings?.container.isEnabled == true { startFailures?.recordFailure(of: app) }
+            if hasFailed, settings?.container.isEnabled == true {
+                startFailures?.recordFailure(of: app, isNewRelease: release != previous)
+            }
             if release == previous {
                 logger.error("\(app) doesn't answer with its new settings on this node, so it gets the old ones")
             } else if release == desired {

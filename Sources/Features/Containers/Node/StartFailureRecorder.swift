@@ -14,7 +14,8 @@ package final class StartFailureRecorder: Job {
     init(_ context: any FeatureContext) { self.context = context }
 
     /// Records why an app's container didn't answer in time. Call it before the container is stopped.
-    package func recordFailure(of app: String) {
+    /// A failed change of settings is only an event, because the state explains the rejected release.
+    package func recordFailure(of app: String, isNewRelease: Bool) {
         let hasCommand: Bool = context.node.view.configuration.programs.contains {
             $0.name == app && !$0.container.command.isEmpty
         }
@@ -22,7 +23,7 @@ package final class StartFailureRecorder: Job {
         let text = "The app \(app) didn't answer: \(reason)."
         context.logger.error("\(text)")
         context.events.record(.app, text, level: .warning)
-        pending.update { $0[app] = reason }
+        if isNewRelease { pending.update { $0[app] = reason } }
     }
 
     /// Clears the reason of an earlier release.

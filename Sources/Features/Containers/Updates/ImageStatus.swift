@@ -26,7 +26,7 @@ package struct ImageStatus: Codable, Hashable, Sendable {
     var node: String?
     /// The cause and the fix. An app that is `ready` has one if its last update has failed.
     package var problem: String?
-    /// Why the last new release or setting didn't answer. It outlasts the rollback.
+    /// Why the last new release didn't answer. It outlasts the rollback.
     var startProblem: String?
     /// The folders that each node keeps.
     var volumes: [String]?
