@@ -14,6 +14,7 @@ import { badge, format } from "./ui/index.js";
  * @property {string} [release]
  * @property {string} [refused_release]
  * @property {boolean} [refused_settings]
+ * @property {boolean} [restarting]
  * @property {boolean} [absent]
  * @property {Traffic} [now]
  * @property {Traffic} [hour]

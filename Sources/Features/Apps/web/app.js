@@ -32,8 +32,8 @@ function notices(app) {
   const refused = [...new Set(present.flatMap((copy) => copy.refused_release ?? []))].map((id) => {
     const copies = present.filter((copy) => copy.refused_release === id);
     const foreign = copies.filter((copy) => !copy.release && copy.state !== "down");
-    const earlier = present.some((copy) => copy.state !== "down") ? "keeps running" : "starts again";
-    const kept = copies.some((copy) => copy.release) ? ` The earlier one ${earlier}.` : "";
+    const earlier = present.some((copy) => copy.state !== "down") ? "keeps running" : present.some((copy) => copy.restarting) && "starts again";
+    const kept = earlier && copies.some((copy) => copy.release) ? ` The earlier one ${earlier}.` : "";
     return foreign.length > 0
       ? notice("bad", `${nameOf(app, id)} can't start, because another program listens on ${app.image ? "its port" : `port ${app.port}`} on ${names(foreign)}. Stop it, and publish again.`)
       : notice("bad", `${nameOf(app, id)} doesn't answer on ${names(copies)}.${kept} `, log);
