@@ -5,6 +5,7 @@ import re
 import shutil
 import subprocess
 import sys
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -110,7 +111,7 @@ def test_a_lone_server_js_needs_one_drop_even_if_the_first_pull_fails(deb, tmp_p
 
 @pytest.mark.longest(600)
 def test_the_page_of_an_app_says_why_its_update_was_taken_back(deb, tmp_path):
-    with site_of(1, deb) as site, open_dashboard(site.rack) as dashboard:
+    with site_of(1, deb) as site, open_dashboard(site.rack) as dashboard, ThreadPoolExecutor(1) as pool:
         site.registry.push("node", "docker.io/library/node:22-slim")
         site.add("hello", image="node:22-slim", command="node server.js", port=8000, start_timeout="30s")
         # A slow start, so that the page shows the rollback.
@@ -122,8 +123,10 @@ def test_the_page_of_an_app_says_why_its_update_was_taken_back(deb, tmp_path):
             (server.replace("8000", "8080"), "listens on port 8080, not on 8000. Set the app's port."),
             ('require("express")', "has ended, or listens on no port."),
         ):
-            site.refusal("app", "publish", "hello", site.folder("hello", {"server.js": text}))
-            expect(main).to_contain_text("The earlier one starts again.")
+            # The command only returns after the rollback.
+            refusal = pool.submit(site.refusal, "app", "publish", "hello", site.folder("hello", {"server.js": text}))
+            expect(main).to_contain_text("The earlier one starts again.", timeout=400_000)
+            refusal.result()
             expect(card).to_contain_text(reason)
             site.wait_live("hello")
             expect(main).to_contain_text("The earlier one keeps running.")
