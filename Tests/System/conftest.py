@@ -1,5 +1,6 @@
 """What the system's tests share."""
 
+import contextlib
 import os
 import sys
 from pathlib import Path
@@ -12,6 +13,7 @@ sys.path[:0] = [HERE, os.path.join(os.path.dirname(HERE), "Lab")]
 from bounds import ends_within  # noqa: E402
 from cards import IMAGE  # noqa: E402
 from computer import Computer  # noqa: E402
+from guest import Bench  # noqa: E402
 from harness import results  # noqa: E402
 from machine import ROOT, Machine, Rack, package  # noqa: E402
 
@@ -28,6 +30,21 @@ def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", "short: run by SHORT=1, too")
     config.addinivalue_line("markers", "longest(seconds): a time limit in place of the usual one")
     results.register(config, [IMAGE, package()])
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_makereport(item, call):
+    """Adds the daemon's journal to a failure, because the teardown deletes the cards."""
+    report = (yield).get_result()
+    if call.when != "call" or not hasattr(report.longrepr, "addsection"):
+        return
+    for bench in {value for value in item.funcargs.values() if isinstance(value, Bench)}:
+        for guest in bench.guests:
+            # A guest may be off or hung.
+            with contextlib.suppress(Exception):
+                if guest.shell.is_there():
+                    journal = guest.run("journalctl --boot --unit=bramble --lines=60 --no-pager", 60)
+                    report.longrepr.addsection(f"journal of {guest.port}", journal)
 
 
 # Seconds, twice and more what the longest test without its own limit takes. An emulated start takes minutes.
