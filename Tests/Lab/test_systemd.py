@@ -4,6 +4,8 @@ That the watchdog is fed no more while the web server hangs cannot be brought ab
 hangs.
 """
 
+import subprocess
+
 import pytest
 from lab import FLOATING, Lab
 from node import NoAnswer
@@ -67,6 +69,26 @@ def test_a_hung_daemon_does_not_feed_the_watchdog(single):
         single.stays_true(lambda: manager.count("WATCHDOG") == fed, "the watchdog is fed no more", seconds=3)
         node.resume()
         single.wait_until(lambda: manager.count("WATCHDOG") > fed, "the watchdog is fed again")
+
+
+def test_the_watchdog_is_fed_while_a_control_request_blocks(single, tmp_path):
+    node = single.nodes[0]
+    # The self-check can't connect to an address that the node lacks, so only the control socket calls accept4.
+    node.configuration["http"] = {"addresses": ["10.77.0.250"]}
+    with ServiceManager(node, watchdog=1) as manager:
+        node.start(environment=manager.environment)
+        single.wait_until(lambda: manager.count("READY"), "it is ready")
+        trace, block = tmp_path / "trace", ["--trace=accept4", "--inject=accept4:delay_enter=600s"]
+        with subprocess.Popen(["strace", "-f", f"--output={trace}", f"--attach={node.pid}", *block], stderr=subprocess.PIPE) as strace:
+            try:
+                assert b"attached" in strace.stderr.readline()
+                with pytest.raises(NoAnswer):
+                    node.status(timeout=3)
+                assert "accept4" in trace.read_text()
+                fed = manager.count("WATCHDOG")
+                single.wait_until(lambda: manager.count("WATCHDOG") >= fed + 3, "the watchdog is fed", 30)
+            finally:
+                strace.kill()
 
 
 def test_a_reload_begins_and_ends(single):

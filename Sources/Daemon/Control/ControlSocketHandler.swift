@@ -3,7 +3,7 @@ internal import LinuxPlatform
 internal import Settings
 internal import Wire
 
-/// Serves the control socket and notifies systemd, in a `Worker`. Parsing requests, encoding reports and waiting
+/// Serves the control socket and systemd's status line, in a `Worker`. Parsing requests, encoding reports and waiting
 /// for slow readers take milliseconds, which must not delay an advertisement.
 ///
 /// `OperationRouter` passes the requests on. Status reports are built here, from the state that the node thread
@@ -19,7 +19,6 @@ final class ControlSocketHandler: Sendable {
     fileprivate struct PendingOutput: Sendable {
         var responses: [Response] = []
         var calls: [InProcessControl.Call] = []
-        var notifications: [Systemd.Notification] = []
         var isClosing = false
     }
 
@@ -40,12 +39,6 @@ final class ControlSocketHandler: Sendable {
     }
 
     deinit { inbox.post { $0.isClosing = true } }
-
-    /// Queues notifications for systemd, if it is listening.
-    func notifySystemd(_ notifications: [Systemd.Notification]) {
-        guard !notifications.isEmpty, Systemd.hasNotifySocket else { return }
-        inbox.post { $0.notifications += notifications }
-    }
 
     /// Stops serving requests and releases the socket path.
     func close() {
@@ -96,7 +89,7 @@ private final class ControlSocketWorker {
         guard let ready = try? poller.wait(until: .zero) else { return finish() }
         inbox.wakeUp.clear()
         let pending = inbox.withLock { pending in
-            defer { (pending.responses, pending.calls, pending.notifications) = ([], [], []) }
+            defer { (pending.responses, pending.calls) = ([], []) }
             return pending
         }
         for response in pending.responses { dispatch(sendReply(for: response)) }
@@ -105,7 +98,6 @@ private final class ControlSocketWorker {
             callbacks[lastCallID] = call.respond
             submit(call.request, from: call.caller, on: lastCallID)
         }
-        for notification in pending.notifications { Systemd.notify(notification) }
         if pending.isClosing { return finish() }
         for event in ready where event.token != Self.inboxToken { dispatch(server?.handle(event, poller: poller)) }
         server?.resumeAccepting(with: poller, at: MonotonicClock.now())

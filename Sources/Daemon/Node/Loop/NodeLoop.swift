@@ -37,6 +37,7 @@ final class NodeLoop {
     var lights: LightsDriver
     let controlSocket: ControlSocketHandler
     var watchdog: Watchdog
+    private let systemd: SystemdNotifier
     let lifelines: Lifelines
     private var ticketKeySchedule = TicketKeySchedule()
 
@@ -102,6 +103,7 @@ final class NodeLoop {
             leftovers: Set(driver.node.floatingAddresses.map(\.ip) + [setup.files.leasedAddress()].compactMap { $0 }),
             groups: gossip.groups, announcer: announcer, mailbox: setup.mailbox, logger: setup.logger)
         controlSocket = try ControlSocketHandler(setup)
+        systemd = try SystemdNotifier()
         network = NetworkState(setup, driver: driver, interfaceManager: interfaceManager)
         addresses = LocalAddresses(setup, driver: driver, interfaceManager: interfaceManager, network: network)
         standardMode = StandardModeVRRP(
@@ -247,7 +249,7 @@ final class NodeLoop {
         setup.daemonState.recordFeed.publish(driver.withNode { $0.records })
         if !confirmations.isEmpty { confirmations.respond(with: driver.node.replicationProgress, at: now) }
         lights.update(at: now)
-        controlSocket.notifySystemd(
+        systemd.send(
             watchdog.feed(with: health.lastSelfCheck, isSiteWithheld: driver.node.siteAccess != .open, at: now))
         drain.reportCounts(at: now)
         let isPublishDue =
