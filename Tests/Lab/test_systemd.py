@@ -4,10 +4,12 @@ That the watchdog is fed no more while the web server hangs cannot be brought ab
 hangs.
 """
 
+import socket
 import subprocess
 
 import pytest
 from lab import FLOATING, Lab
+from namespace import socket_in
 from node import NoAnswer
 from notify import ServiceManager
 from sabotage import signal_what_it_waits_for
@@ -73,11 +75,12 @@ def test_a_hung_daemon_does_not_feed_the_watchdog(single):
 
 def test_the_watchdog_is_fed_while_a_control_request_blocks(single, tmp_path):
     node = single.nodes[0]
-    # The self-check can't connect to an address that the node lacks, so only the control socket calls accept4.
-    node.configuration["http"] = {"addresses": ["10.77.0.250"]}
-    with ServiceManager(node, watchdog=1) as manager:
+    with ServiceManager(node, watchdog=1) as manager, socket_in(node.namespace, socket.AF_INET, socket.SOCK_STREAM) as other:
+        # Without its port the web server gets no self-check, which would block in accept4 too.
+        other.bind(("", 80))
+        other.listen()
         node.start(environment=manager.environment)
-        single.wait_until(lambda: manager.count("READY"), "it is ready")
+        single.wait_until(lambda: manager.count("WATCHDOG"), "the watchdog is fed")
         trace, block = tmp_path / "trace", ["--trace=accept4", "--inject=accept4:delay_enter=600s"]
         with subprocess.Popen(["strace", "-f", f"--output={trace}", f"--attach={node.pid}", *block], stderr=subprocess.PIPE) as strace:
             try:
@@ -86,7 +89,7 @@ def test_the_watchdog_is_fed_while_a_control_request_blocks(single, tmp_path):
                     node.status(timeout=3)
                 assert "accept4" in trace.read_text()
                 fed = manager.count("WATCHDOG")
-                single.wait_until(lambda: manager.count("WATCHDOG") >= fed + 3, "the watchdog is fed", 30)
+                single.wait_until(lambda: manager.count("WATCHDOG") >= fed + 3, "it is still fed", 30)
             finally:
                 strace.kill()
 
