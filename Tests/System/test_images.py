@@ -130,6 +130,9 @@ def test_each_failed_pull_has_its_cause_and_the_running_version_stays(deb):
         assert "sesame" not in site.first.run("sh", "-c", "journalctl; bramble config show; bramble status").stdout
         site.bramble("app", "remove", "shop")
         site.wait_for_problem("shop", "was taken back or removed")
+        # The container answers until its requests are drained.
+        state = ("show", "--value", "--property=ActiveState", "bramble-app@shop")
+        site.rack.wait_until(lambda: site.first.systemctl(*state) == "inactive", "the container has stopped")
         assert "logs --app shop` shows why" in " ".join(site.first.run("bramble", "check").stdout.split())
 
 
