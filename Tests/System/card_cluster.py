@@ -133,6 +133,8 @@ def belongings(guest: Guest) -> list[str]:
     found = [succeed(guest, command) for command in commands]
     assert found[1:] == ["31s", "kept"] and "laptop" in succeed(guest, "bramble token list") and PAGE in page(guest)
     node_id = json.loads(page(guest, "/.bramble/api/status").partition("\n\n")[2])["node"]["id"]
+    # Blank cards create their CA only after pairing has closed.
+    guest.lab.wait_until(lambda: "Bramble cluster" in page(guest, "/.bramble/authority"), "it has a CA", BOOT)
     return [*found, node_id, page(guest, "/.bramble/authority").partition("\n\n")[2]]
 
 
