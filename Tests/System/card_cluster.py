@@ -131,7 +131,8 @@ def belongings(guest: Guest) -> list[str]:
     guest.lab.wait_until(lambda: '"starts"' in page(guest, "/guestbook/"), "the app answers", BOOT)
     commands = ["bramble key fingerprint", "bramble config get http.idle_timeout", "cat /data/apps/guestbook/entry"]
     found = [succeed(guest, command) for command in commands]
-    assert found[1:] == ["31s", "kept"] and "laptop" in succeed(guest, "bramble token list") and PAGE in page(guest)
+    tokens, home = succeed(guest, "bramble token list"), page(guest)
+    assert found[1:] == ["31s", "kept"] and "laptop" in tokens and PAGE in home, (guest.port, found, tokens, home)
     node_id = json.loads(page(guest, "/.bramble/api/status").partition("\n\n")[2])["node"]["id"]
     # Blank cards create their CA only after pairing has closed.
     guest.lab.wait_until(lambda: "Bramble cluster" in page(guest, "/.bramble/authority"), "it has a CA", BOOT)
