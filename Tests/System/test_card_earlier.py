@@ -38,12 +38,19 @@ def wait_for_changes(guest) -> None:
     guest.lab.wait_until(lambda: succeed(guest, "bramble config get site.listings") == "true", "and the setting", BOOT)
 
 
-@pytest.mark.longest(2 * ROLLOUT)
-def test_earlier_cards_update_and_roll_back_with_nothing_lost():
+@pytest.fixture
+def bench():
+    """Two cards with the earlier image. As a fixture, it adds their journals to a failure."""
     if not os.environ.get("EARLIER_IMAGE"):
         pytest.skip("EARLIER_IMAGE names no image of an earlier version: run `make card-test-earlier`")
+    with Bench(2, os.environ["EARLIER_IMAGE"]) as cards:
+        yield cards
+
+
+@pytest.mark.longest(2 * ROLLOUT)
+def test_earlier_cards_update_and_roll_back_with_nothing_lost(bench):
     bundle = released_bundle()
-    with Bench(2, os.environ["EARLIER_IMAGE"]) as bench, Dnsmasq(bench), serving(bundle.path.parent, bench) as asked:
+    with Dnsmasq(bench), serving(bundle.path.parent, bench) as asked:
         first, _ = guests = bench.guests
         for guest in guests:
             set_long_timeouts(guest, SETTINGS.replace("15s", "120s"))
