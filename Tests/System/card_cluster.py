@@ -35,10 +35,20 @@ def succeed(guest: Guest, command: str) -> str:
     return guest.lab.wait_until(output, f"`{command}` succeeds", BOOT).removesuffix("status 0").strip()
 
 
+def tokens(guest: Guest) -> list[str]:
+    """The names of a card's tokens. It reads JSON, because the text for an empty list has a name as an example."""
+    return [token["name"] for token in json.loads(succeed(guest, "bramble token list --json"))]
+
+
+def new_token(name: str) -> str:
+    """An idempotent command that creates a token."""
+    return f"bramble token list --json | grep -q {name} || bramble token new --name {name}"
+
+
 def wait_filled(bench: Bench, guest: Guest) -> None:
     """Waits until a card has the cluster's app and token."""
     bench.wait_until(lambda: '"starts"' in page(guest, "/guestbook/"), "the app answers", BOOT)
-    bench.wait_until(lambda: "laptop" in succeed(guest, "bramble token list"), "it has the token", BOOT)
+    bench.wait_until(lambda: "laptop" in tokens(guest), "it has the token", BOOT)
 
 
 class Cluster:
@@ -55,7 +65,7 @@ class Cluster:
             "bramble publish /tmp/site",
             "bramble app publish guestbook /tmp/book",
             "bramble config set http.idle_timeout 31s",
-            "bramble token list | grep -q laptop || bramble token new --name laptop",
+            new_token("laptop"),
         ):
             succeed(self.guests[0], command)
         for guest in self.guests:
@@ -131,8 +141,8 @@ def belongings(guest: Guest) -> list[str]:
     guest.lab.wait_until(lambda: '"starts"' in page(guest, "/guestbook/"), "the app answers", BOOT)
     commands = ["bramble key fingerprint", "bramble config get http.idle_timeout", "cat /data/apps/guestbook/entry"]
     found = [succeed(guest, command) for command in commands]
-    tokens, home = succeed(guest, "bramble token list"), page(guest)
-    assert found[1:] == ["31s", "kept"] and "laptop" in tokens and PAGE in home, (guest.port, found, tokens, home)
+    names, home = tokens(guest), page(guest)
+    assert found[1:] == ["31s", "kept"] and "laptop" in names and PAGE in home, (guest.port, found, names, home)
     node_id = json.loads(page(guest, "/.bramble/api/status").partition("\n\n")[2])["node"]["id"]
     # Blank cards create their CA only after pairing has closed.
     guest.lab.wait_until(lambda: "Bramble cluster" in page(guest, "/.bramble/authority"), "it has a CA", BOOT)

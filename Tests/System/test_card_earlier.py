@@ -7,7 +7,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from card_cluster import PAGE, ROLLOUT, Cluster, belongings, set_long_timeouts, succeed
+from card_cluster import PAGE, ROLLOUT, Cluster, belongings, new_token, set_long_timeouts, succeed, tokens
 from card_updates import Bundle, serving, slots
 from cards import BOOT, failed_units, floating_address, image, page, switch_on
 from dhcp import Dnsmasq
@@ -34,7 +34,7 @@ def releases(guest) -> set[str]:
 def wait_for_changes(guest) -> None:
     """Waits until a card has what was changed with the new version."""
     guest.lab.wait_until(lambda: "written later" in page(guest, "/later.html"), "it serves the new release", BOOT)
-    guest.lab.wait_until(lambda: "tablet" in succeed(guest, "bramble token list"), "it has the new token", BOOT)
+    guest.lab.wait_until(lambda: "tablet" in tokens(guest), "it has the new token", BOOT)
     guest.lab.wait_until(lambda: succeed(guest, "bramble config get site.listings") == "true", "and the setting", BOOT)
 
 
@@ -71,7 +71,7 @@ def test_earlier_cards_update_and_roll_back_with_nothing_lost(bench):
                 f"mkdir -p /tmp/new && cd /tmp/new && echo -n '{PAGE}' >index.html && echo written later >later.html",
                 "bramble publish /tmp/new",
                 "bramble config set site.listings true",
-                "bramble token list | grep -q tablet || bramble token new --name tablet",
+                new_token("tablet"),
             ):
                 succeed(first, command)
             for guest in guests:
